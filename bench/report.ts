@@ -43,6 +43,7 @@ const RUNS = [
   'markets',
   'workers',
   'promql --series 100000',
+  'metrics-history',
   'small-requests --rounds 3',
   'overload --seconds 8 --over 5',
 ];

@@ -6,8 +6,8 @@
  * Older rows are sealed into objects by advancing the manual clock two days, and their tiles are
  * offloaded to a manifest. Later rows stay in the WAL, in a table with comments, renamed columns
  * and a dropped column. The fixture also has tags, a disabled scheduled query, two batch loads, an
- * UNLOAD, a user, a database of another account, a plain view, and a materialized view with stored
- * and stale bins.
+ * UNLOAD, a user, a database of another account, a plain view, a downsampled view, and a
+ * materialized view with stored and stale bins.
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -49,6 +49,7 @@ const VIEWS = [
    SELECT bin(time, 1h) AS hour, host, count(*) AS n, sum(load) AS load, min(load) / 0e0 AS ratio
    FROM ${DATABASE}.hosts GROUP BY 1, 2`,
   `CREATE VIEW ${DATABASE}.totals AS SELECT host, sum(n) AS n FROM ${DATABASE}.hourly GROUP BY 1`,
+  `CREATE MATERIALIZED VIEW ${DATABASE}.coarse AS DOWNSAMPLE ${DATABASE}.loaded EVERY 5m`,
 ];
 const QUERIES = [
   'SHOW DATABASES',
@@ -67,6 +68,8 @@ const QUERIES = [
   `SELECT * FROM ${DATABASE}.totals ORDER BY host`,
   `SHOW CREATE MATERIALIZED VIEW ${DATABASE}.hourly`,
   `SHOW CREATE VIEW ${DATABASE}.totals`,
+  `SHOW CREATE MATERIALIZED VIEW ${DATABASE}.coarse`,
+  `SELECT * FROM ${DATABASE}.coarse ORDER BY time`,
 ];
 
 const [name] = process.argv.slice(2);

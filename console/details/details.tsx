@@ -1,6 +1,7 @@
 /**
  * The details page: a table's size, series cardinality and column statistics, or a view's query.
  */
+
 import { useSignal } from '@preact/signals';
 import { useEffect, useMemo } from 'preact/hooks';
 import { quotedText } from '../../src/base/sql-quotes.ts';
@@ -15,6 +16,7 @@ import { useGrowth } from '../schema/use-growth.ts';
 import { columnsOf, schemaVersion, viewKindOf } from '../server/schema.ts';
 import { useRows } from '../server/use-rows.ts';
 import { bytesText, countText } from '../texts.ts';
+import { ActiveSeries } from './active-series.tsx';
 import type { TableName } from './address.ts';
 import { Column } from './column.tsx';
 import { quantitiesOf, seriesStatement, type TableRows } from './statements.ts';
@@ -121,6 +123,9 @@ function Contents({ name: { database, table }, growth }: ContentsProps) {
     <>
       <Cards growth={growth} series={series?.[0]} />
       <Rejections database={database} table={table} />
+      {dimensions.some((each) => each === 'job' || each === 'service.name') && (
+        <ActiveSeries database={database} table={table} />
+      )}
       {counts instanceof Error && <p class="error">{counts.message}</p>}
       {series && <Series dimensions={dimensions} counts={series} />}
       <h2>Columns</h2>

@@ -26,7 +26,12 @@ export const METRIC_MODULES = [
   {
     module: 'ingest/metrics',
     title: 'Ingest',
-    make: (m, registry) => m.ingestMetrics(registry, () => 0),
+    make: (m, registry) =>
+      m.ingestMetrics(
+        registry,
+        () => 0,
+        () => 0,
+      ),
   },
   {
     module: 'memory/metrics',

@@ -16,7 +16,7 @@ import { grownInts } from './group-table.ts';
 const CHUNK_BYTES = 64 * 1024;
 /** The integers, the slot and the reference to the item of an entry, with their spare capacity. */
 const ENTRY_OVERHEAD_BYTES = 48;
-/** The dimensions of one series have at most 2 KB, so longer entries are not worth keeping. */
+/** The dimensions of one series have at most 12 KB, so longer entries are not worth keeping. */
 export const ENTRY_BYTES_MAX = 16 * 1024;
 /** A longer run of occupied slots is no coincidence. Such items are decoded every time. */
 const PROBES_MAX = 128;

@@ -8,7 +8,7 @@ const C1 = 0xcc9e2d51 | 0;
 const C2 = 0x1b873593;
 
 const encoder = new TextEncoder();
-/** Keys have at most a few KB (SERIES_BYTES_MAX); longer ones are encoded separately. */
+/** Most keys are short; longer ones are encoded separately. */
 const scratch = new Uint8Array(8192);
 
 /** An unsigned 32-bit hash of the string's UTF-8 form. */
@@ -16,6 +16,11 @@ export function hash32(text: string, seed = 0): number {
   if (text.length * 3 > scratch.length) return hash32Bytes(encoder.encode(text), seed);
   const { written } = encoder.encodeInto(text, scratch);
   return hash32Range(scratch, 0, written, seed);
+}
+
+/** A hash that is long enough to count millions of strings by. */
+export function hash53(text: string): number {
+  return hash32(text) * 2 ** 21 + (hash32(text, C2) >>> 11);
 }
 
 export function hash32Bytes(bytes: Uint8Array, seed = 0): number {

@@ -17,6 +17,12 @@ export const OTHER_LABELS = '__labels__';
 export const UNIT_LABEL = '__unit__';
 export const TEMPORALITY_LABEL = '__temporality__';
 
+/** Present in a cumulative sum of OTLP that differs in this from the first one of its name. */
+export const MONOTONIC_LABEL = '__monotonic__';
+
+/** A selector with this matcher reads another table or view of the database. */
+export const TABLE_LABEL = '__table__';
+
 /** The measure name of a metric, in which colons are replaced. */
 export function measureNameOf(metric: string): string {
   return metric.replaceAll(':', '.');

@@ -98,6 +98,7 @@ export {
   finalBefore,
   finalBins,
   ignoredBins,
+  isDownsampled,
   isMaterialized,
   isNeededByView,
   type KnownHotRows,
@@ -123,6 +124,7 @@ export {
   COMMIT_PROTOCOL_FORMAT,
   EXPIRY_FORMAT,
   LOG_AGAIN_FORMAT,
+  METRICS_FORMAT,
   MUTATIONS_FORMAT,
   RECORDS_FORMAT,
   REPLACED_ROWS_FORMAT,
@@ -173,6 +175,7 @@ export {
 } from './table-traits.ts';
 export { areEpochsCurrent, isWithinSchema, readSetOf } from './tile-commit.ts';
 export type { TypeChange } from './type-change.ts';
+export { freeNames, type NameCounts } from './unused-names.ts';
 export type {
   PolicyVersion,
   SealedSecret,

@@ -51,7 +51,7 @@ import { type Erasure, withRequest } from './erasures.ts';
 import { foldCatalog } from './fold-catalog.ts';
 import { type Inserts, NO_INSERTS } from './inserts.ts';
 import type { EpochKey } from './read-set.ts';
-import { needsSnapshot12 } from './record-versions.ts';
+import { needsSnapshot12, needsSnapshot13 } from './record-versions.ts';
 import type { CatalogRecord } from './records.ts';
 import type { ScheduledQueryEntry } from './scheduled-query.ts';
 import { type SchemaJson, TableSchema } from './table-schema.ts';
@@ -108,7 +108,7 @@ export const catalogModel: MetadataModel<CatalogState, CatalogRecord> = {
     'database-updated': 2,
     'database-deleted': 1,
     'table-created': 2,
-    'view-created': 2,
+    'view-created': 3,
     'table-updated': 2,
     'table-altered': 1,
     'table-deleted': 1,
@@ -140,12 +140,12 @@ export const catalogModel: MetadataModel<CatalogState, CatalogRecord> = {
     'batch-load-created': 1,
     'batch-load-moved': 1,
     'batch-load-forgotten': 1,
-    'of-account': 2,
+    'of-account': 3,
     'account-moved': 1,
     'database-given': 1,
   },
   snapshot: {
-    version: 12,
+    version: 13,
     versionOf,
     toJson,
     fromJson: (json) => fromJson(json as CatalogJson),
@@ -159,6 +159,7 @@ export const namedFilesCodec = {
 };
 
 function versionOf(state: CatalogState): number {
+  if (needsSnapshot13(state)) return 13;
   if (needsSnapshot12(state)) return 12;
   const { tables, earlierShards, tiles } = state;
   for (const { view } of tables.values()) if (view !== undefined) return 11;

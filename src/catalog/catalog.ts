@@ -29,6 +29,7 @@ import type {
 import type { ExtendOutcome } from './schema-additions.ts';
 import type { SchemaAdditions } from './table-schema.ts';
 import type { TableTraits } from './table-traits.ts';
+import type { NameCounts } from './unused-names.ts';
 import type { SharedPolicy, UserEntry } from './user.ts';
 import type { CreateView, DropView } from './view.ts';
 
@@ -76,7 +77,10 @@ export interface StartTableRestore extends CreateTable {
 }
 
 export interface UpdateTable extends TableName {
-  readonly traits?: Pick<TableTraits, 'isAppendOnly' | 'futureHours'>;
+  readonly traits?: Pick<
+    TableTraits,
+    'isAppendOnly' | 'futureHours' | 'seriesPerMetric' | 'seriesPerJob'
+  >;
   readonly retention?: Retention;
   readonly magneticWrites?: MagneticWrites;
   readonly partitionKey?: PartitionKeyRequest;
@@ -218,6 +222,8 @@ export interface AccountCatalog {
   deleteTable(name: TableName): Promise<void>;
   /** Adds the descriptions that the table lacks, as far as it has space for them. */
   describeMetrics(name: TableName, metrics: readonly DescribedMetric[]): Promise<void>;
+  /** Lets the table and its markers have this many more names (unused-names.ts). */
+  setUnusedNames(name: TableName, counts: NameCounts): Promise<void>;
   /** Permanently removes a soft-deleted table. */
   removeDroppedTable(id: TableId): Promise<void>;
   /** Deletes a table so that it cannot be restored, unless a materialized view reads it. */

@@ -1,6 +1,7 @@
 /**
  * Validates statements that create or drop a view and builds their records; see decide-database.ts.
  */
+
 import { assert } from '../base/assert.ts';
 import { ServiceError, validation } from '../base/errors.ts';
 import { intersectionOf, unionOf, without, withoutAll } from '../base/intervals.ts';
@@ -13,6 +14,7 @@ import {
   VIEW_COLUMNS_MAX,
 } from '../base/limits/views.ts';
 import { DIMENSIONS_PER_TABLE_MAX } from '../base/limits/write.ts';
+import { isMarkerTable } from '../base/metric-names.ts';
 import { EARLIEST_MS, type MsRange } from '../base/ms-ranges.ts';
 import type { TableName } from './catalog.ts';
 import { type AccountState, findTable } from './catalog-state.ts';
@@ -27,6 +29,7 @@ import {
 import type { Decision } from './decision.ts';
 import type { Retention, TableEntry } from './entries.ts';
 import {
+  allViewsOf,
   finalBins,
   finalityOf,
   isMaterialized,
@@ -59,7 +62,9 @@ export function decideCreateView(
   const record = { ...table, kind: 'view-created', view, comment } as const;
   if (materialized === undefined) return record;
   const bins = newMaterialization(state, materialized, table.retention, atMs);
-  return bins instanceof Error ? bins : { ...record, ...bins };
+  return bins instanceof Error
+    ? bins
+    : { ...record, ...bins, ...(materialized.isDownsampled && { v: 3 }) };
 }
 
 /** A result may have names that a table's schema reserves, such as measure_name. */
@@ -143,10 +148,11 @@ function newMaterialization(
 ):
   | { readonly materialization: Materialization; readonly expired: readonly MsRange[] }
   | ServiceError {
-  const { sourceColumns, sourceMeasures, binMs, calendar } = request;
+  const { sourceColumns, sourceMeasures, binMs, calendar, isDownsampled } = request;
   const source = requireTable(state, request.source);
   if (source instanceof ServiceError) return source;
-  const error = sourceError(state, source);
+  const error =
+    sourceError(state, source) ?? (isDownsampled && downsamplingError(state, source, binMs));
   if (error !== undefined) return error;
   const bins = (range: MsRange) => binsAround(range, request);
   // A bin that still receives rows must show them, even if it has lost others.
@@ -175,6 +181,7 @@ function newMaterialization(
       sourceMeasures,
       binMs,
       ...(calendar && { calendar }),
+      ...(isDownsampled && { isDownsampled }),
       sinceMs: finality.finalBeforeMs,
       ...finality,
       ...(partial.length > 0 && { partial }),
@@ -202,7 +209,23 @@ function expiredTimesOf(
   return expired ?? [[EARLIEST_MS, untilMs]];
 }
 
+function downsamplingError(state: AccountState, source: TableEntry, binMs: number) {
+  if (source.view || source.schema.traits?.isLookup || isMarkerTable(source.name))
+    return validation(`DOWNSAMPLE needs a table with samples, which ${nameOf(source)} is not.`);
+  const other = allViewsOf(state, source).find(
+    ({ materialization: view }) =>
+      view.isDownsampled && view.binMs % binMs !== 0 && binMs % view.binMs !== 0,
+  );
+  const note = other?.droppedMs === undefined ? '' : ', which can still be restored';
+  return (
+    other &&
+    validation(`The interval must be a multiple or a divisor of that of ${nameOf(other)}${note}.`)
+  );
+}
+
 function sourceError(state: AccountState, source: TableEntry): ServiceError | undefined {
+  if (source.materialization?.isDownsampled)
+    return validation(`A materialized view cannot read the downsampled view ${nameOf(source)}.`);
   if (source.view !== undefined && !isMaterialized(source)) {
     return validation(`A materialized view cannot read the plain view ${nameOf(source)}.`);
   }

@@ -22,7 +22,7 @@ import type {
 } from './records.ts';
 import { TableSchema } from './table-schema.ts';
 import { tagsOf, withTags } from './tags.ts';
-import { storedSchema } from './view.ts';
+import { downsampledSchema, storedSchema } from './view.ts';
 import { dependenciesOf } from './view-dependencies.ts';
 
 export function changedAccount(state: AccountState, record: AccountRecord): AccountState {
@@ -151,7 +151,8 @@ function createView(state: AccountState, record: ViewCreated): AccountState {
   const { id, tile, view, comment, materialization } = record;
   const created = createTable(state, { ...record, kind: 'table-created' });
   const tiles = state.tiles.withTree(id, emptyTree([null], { table: id, first: tile }));
-  const entry = { ...tableOf(created, id), view, comment, schema: storedSchema(view) };
+  const schema = materialization?.isDownsampled ? downsampledSchema() : storedSchema(view);
+  const entry = { ...tableOf(created, id), view, comment, schema };
   if (materialization === undefined) return withTable({ ...created, tiles }, entry);
   const source = tableOf(state, materialization.source);
   const dependents = [...(source.dependents ?? []), id];

@@ -2,6 +2,7 @@
  * Implements one account's view of the catalog. Changes are validated against that account's state
  * alone (decide-*.ts), so a request cannot reference another account's resources.
  */
+
 import { assertDefined } from '../base/assert.ts';
 import type { LogIndex, TableId } from '../base/brand.ts';
 import { ServiceError, validation } from '../base/errors.ts';
@@ -94,8 +95,10 @@ import { type DescribedMetric, descriptionComments } from './metric-descriptions
 import { missingDatabase, missingResource } from './missing.ts';
 import { needsVersion2 } from './record-versions.ts';
 import type { AccountRecord, CatalogRecord } from './records.ts';
+import { EXPIRY_FORMAT, METRICS_FORMAT } from './records.ts';
 import { type SavedView, withoutView, withView } from './saved-view.ts';
 import type { ScheduledQueryEntry } from './scheduled-query.ts';
+import { type NameCounts, unusedNamesComment } from './unused-names.ts';
 
 export interface FoldedAccountOptions {
   readonly accountId: string;
@@ -105,7 +108,7 @@ export interface FoldedAccountOptions {
   /** Whether tables are soft-deleted, so that they can be restored for a while. */
   readonly keepsTables: () => boolean;
   /** Returns the members that cannot read records of version 2. */
-  readonly olderMembers: () => readonly string[];
+  readonly olderMembers: (format: number) => readonly string[];
   readonly state: () => CatalogState;
   readonly position: () => LogIndex;
   readonly change: (
@@ -225,7 +228,7 @@ export class FoldedAccount implements AccountCatalog {
     if (change.kind === 'undelete') await alter(change);
     if (!this.#hasMarkers(request)) return;
     if (change.kind === 'rename') await alter({ ...change, to: markersOf(change.to) });
-    if (change.kind === 'rename-column') await alter(change);
+    if (change.kind === 'rename-column' || change.kind === 'drop-column') await alter(change);
   }
 
   async deleteTable(name: TableName): Promise<void> {
@@ -243,6 +246,20 @@ export class FoldedAccount implements AccountCatalog {
       return { v: 1, kind: 'schema-extended', table: table.id, additions };
     };
     while (decide(this.#options.state()) !== undefined) await this.#options.change(decide);
+  }
+
+  async setUnusedNames(name: TableName, counts: NameCounts): Promise<void> {
+    if (this.#options.olderMembers(METRICS_FORMAT).length > 0) return;
+    const comment = unusedNamesComment(counts);
+    for (const each of [markersOf(name), name]) {
+      await this.#options.change((state) => {
+        const table = findTable(this.#accountStateIn(state), each);
+        if (table === undefined || table.schema.commentOn(comment[0]) === comment[1])
+          return undefined;
+        const additions = { measures: [], attributes: [], comments: [comment] };
+        return { v: 1, kind: 'schema-extended', table: table.id, additions };
+      });
+    }
   }
 
   async removeDroppedTable(id: TableId): Promise<void> {
@@ -424,8 +441,8 @@ export class FoldedAccount implements AccountCatalog {
       const state = this.#accountStateIn(catalogState);
       const decision = decide(state);
       if (decision === undefined || decision instanceof Error) return decision;
-      if (!needsVersion2(decision)) return recordOf(state.account, decision);
-      const older = this.#options.olderMembers().join(', ');
+      if (decision.v === 3 || !needsVersion2(decision)) return recordOf(state.account, decision);
+      const older = this.#options.olderMembers(EXPIRY_FORMAT).join(', ');
       if (older === '') return recordOf(state.account, { ...decision, v: 2 });
       const when = 'when all members run this version without --compatible-with';
       return validation(`The statement can run ${when}. Older: ${older}.`);

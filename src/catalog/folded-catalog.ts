@@ -40,7 +40,7 @@ export interface CatalogOptions {
   /** Whether tables are soft-deleted, so that they can be restored for a while. Default: false. */
   readonly keepsTables?: () => boolean;
   /** Returns the members that cannot read records of version 2; by default there are none. */
-  readonly olderMembers?: () => readonly string[];
+  readonly olderMembers?: (format: number) => readonly string[];
 }
 
 export function createCatalog(options: CatalogOptions): Catalog {
@@ -52,7 +52,7 @@ class FoldedCatalog implements Catalog {
   readonly #metadata: Metadata<CatalogState, CatalogRecord>;
   readonly #clock: Clock;
   readonly #keepsTables: () => boolean;
-  readonly #olderMembers: () => readonly string[];
+  readonly #olderMembers: (format: number) => readonly string[];
   readonly #extender: SchemaExtender;
   readonly #recent: RecentCommits;
   readonly #listeners = new Set<(change: CatalogChange) => void>();

@@ -28,6 +28,10 @@ export function isMaterialized(table: TableEntry | undefined): table is Material
   return table?.materialization !== undefined;
 }
 
+export function isDownsampled({ materialization }: TableEntry): boolean {
+  return materialization?.isDownsampled === true;
+}
+
 /** Returns the materialized views of a table, including soft-deleted ones. */
 export function allViewsOf(
   { tables }: Pick<State, 'tables'>,

@@ -15,6 +15,8 @@ export interface MetricDescription {
   readonly unit: string;
   readonly help: string;
   readonly isOtlp?: true;
+  /** Present for a cumulative sum of OTLP that is no counter. */
+  readonly isCumulative?: true;
 }
 
 export type DescribedMetric = readonly [name: string, description: MetricDescription];
@@ -73,8 +75,8 @@ export function descriptionComments(
 
 function covers(
   known: MetricDescription,
-  { type, unit, help, isOtlp }: MetricDescription,
+  { type, unit, help, isOtlp, isCumulative }: MetricDescription,
 ): boolean {
   const isSameKind = known.type === type && known.unit === unit && known.isOtlp === isOtlp;
-  return isSameKind && (help === '' || known.help === help);
+  return isSameKind && known.isCumulative === isCumulative && (help === '' || known.help === help);
 }

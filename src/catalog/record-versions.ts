@@ -1,11 +1,11 @@
-/** Finds the records and states that release 0.4.0 would accept, but misread. */
+/** Finds the records and states that earlier releases would accept, but misread. */
 
 import { isMarkerTable } from '../base/metric-names.ts';
 import { SLOT_DIMENSION } from '../base/names.ts';
 import type { CatalogState } from './catalog-state.ts';
 import type { AccountRecord } from './records.ts';
 
-/** Such a record has version 2, and waits until no member of that release runs. */
+/** Such a record has version 2, and waits until no member of release 0.4.0 runs. */
 export function needsVersion2(record: AccountRecord): boolean {
   switch (record.kind) {
     case 'database-created':
@@ -33,4 +33,8 @@ export function needsSnapshot12({ tables, accounts }: CatalogState): boolean {
   for (const { databases } of accounts.values())
     for (const { retention } of databases.values()) if (retention) return true;
   return false;
+}
+
+export function needsSnapshot13({ tables }: CatalogState): boolean {
+  return [...tables.values()].some(({ materialization }) => materialization?.isDownsampled);
 }

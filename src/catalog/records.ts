@@ -64,10 +64,12 @@ export const LOG_AGAIN_FORMAT = 11;
 export const ARRIVAL_FORMAT = 11;
 /** The first format that keeps the hot rows which an upsert replaces within their generation. */
 export const REPLACED_ROWS_FORMAT = 11;
+/** The first format that supports downsampled views, and more labels than a table can have in use. */
+export const METRICS_FORMAT = 11;
 
 interface RecordOf<Kind extends string> {
-  /** Release 0.4.0 refuses version 2, which has what it must not ignore. */
-  readonly v: 1 | 2;
+  /** Release 0.4.0 refuses version 2, and 0.5.0 version 3, which have what they must not ignore. */
+  readonly v: 1 | 2 | 3;
   readonly kind: Kind;
 }
 

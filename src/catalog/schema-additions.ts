@@ -5,6 +5,7 @@
  * One error rejects all additions of a call. Ingest therefore adds names record by record through
  * SchemaBuilder, and keeps the valid records.
  */
+
 import {
   ATTRIBUTES_PER_TABLE_MAX,
   DIMENSIONS_PER_TABLE_MAX,
@@ -13,6 +14,7 @@ import {
 import { SLOT_DIMENSION } from '../base/names.ts';
 import type { MeasureType, StoredType } from '../base/types.ts';
 import type { SchemaAdditions, TableSchema } from './table-schema.ts';
+import { freeNames, unusedNames } from './unused-names.ts';
 
 export type SchemaError =
   | {
@@ -140,11 +142,14 @@ function checkCounts(schema: TableSchema, names: Names): SchemaError | undefined
     names.dimensions.keys(),
     (name) => schema.dimensionId(name) === undefined && name !== SLOT_DIMENSION,
   );
-  if (dimensions > 0 && schema.dimensions.length + dimensions > names.dimensionsMax) {
+  if (
+    dimensions > 0 &&
+    schema.dimensions.length + dimensions > names.dimensionsMax + unusedNames(schema).labels
+  ) {
     return { kind: 'too-many', what: 'dimensions', max: names.dimensionsMax };
   }
   const measures = count(names.measures.keys(), (name) => !schema.measures.has(name));
-  if (measures > 0 && schema.measures.size + measures > MEASURE_NAMES_PER_TABLE_MAX) {
+  if (measures > 0 && measures > freeNames(schema).metrics) {
     return { kind: 'too-many', what: 'measure names', max: MEASURE_NAMES_PER_TABLE_MAX };
   }
   const attributes = count(

@@ -19,6 +19,9 @@ export interface TableTraits {
   readonly keyTypes?: readonly (readonly [dimensionId: number, type: KeyType])[];
   /** How far rows may lie ahead of the clock. With 0, that is FUTURE_WINDOW_MS. */
   readonly futureHours?: number;
+  /** Limits on the active series of one measure name, and of one job (ingest/series-limits.ts). */
+  readonly seriesPerMetric?: number;
+  readonly seriesPerJob?: number;
 }
 
 const KEY_TYPES = ['bigint', 'boolean', 'timestamp'] as const;
@@ -42,8 +45,10 @@ export function keyTypeOf(traits: TableTraits | undefined, id: number): KeyType 
 
 /** Validates what a client has sent. */
 export function areTraits(value: unknown): value is TableTraits {
-  const { timeName = '', keyTypes = [], futureHours = 0, ...flags } = Object(value);
+  const { timeName = '', keyTypes = [], futureHours = 0, ...others } = Object(value);
+  const { seriesPerMetric = 0, seriesPerJob = 0, ...flags } = others;
   return (
+    [seriesPerMetric, seriesPerJob].every((limit) => Number.isInteger(limit) && limit >= 0) &&
     typeof timeName === 'string' &&
     Array.isArray(keyTypes) &&
     keyTypes.every((pair) => Array.isArray(pair) && KEY_TYPES.includes(pair[1])) &&

@@ -14,7 +14,7 @@ import type { Materialization } from './view.ts';
 type Dependencies = NonNullable<Materialization['droppedWith']>;
 
 export function dependenciesOf(
-  { sourceColumns, sourceMeasures }: Materialization,
+  { sourceColumns, sourceMeasures, isDownsampled }: Materialization,
   { database, name, schema }: TableEntry,
 ): Dependencies {
   const columns = sourceColumns.map((column) => {
@@ -29,7 +29,14 @@ export function dependenciesOf(
       return type === undefined ? [] : [[`measure '${measure}'`, isRead ? type : ''] as const];
     },
   );
-  return [['the name', `${database}.${name}`], ...columns, ...measures];
+  // A downsampled view has the names of all columns in its labels and metrics.
+  const names = isDownsampled
+    ? [
+        ...schema.dimensions.map((each, id) => [`dimension ${id + 1}`, each] as const),
+        ...schema.attributes.map((each, at) => [`measure ${at + 1}`, each.name] as const),
+      ]
+    : [];
+  return [['the name', `${database}.${name}`], ...columns, ...measures, ...names];
 }
 
 /** Names what has changed. A measure that has been added or dropped changes no result. */

@@ -3,10 +3,13 @@
  * comments of a table. A plain view has no rows. A materialized view stores the result of its
  * query, bin by bin, in the objects of its own tiles (docs/internals/views.md).
  */
+
 import type { TableId } from '../base/brand.ts';
+import { DOWNSAMPLED_FIELDS, downsampledColumn } from '../base/downsampling.ts';
 import type { MsRange } from '../base/ms-ranges.ts';
 import type { StoredType } from '../base/types.ts';
 import { TableSchema } from './table-schema.ts';
+import { UNUSED_NAMES_MAX, unusedNamesComment } from './unused-names.ts';
 import type { ViewBins } from './view-bins.ts';
 
 export interface ViewDefinition {
@@ -14,6 +17,7 @@ export interface ViewDefinition {
   readonly sql: string;
   /** The database of unqualified table names in it. */
   readonly schema?: string | undefined;
+  /** A downsampled view has none, and shows those of its schema. */
   readonly columns: readonly ViewColumn[];
 }
 
@@ -57,9 +61,23 @@ export function storedSchema({ columns }: ViewDefinition): TableSchema {
   });
 }
 
+/** Each refresh adds its metrics and labels, which outlive those of the source. */
+export function downsampledSchema(): TableSchema {
+  return TableSchema.empty.extended({
+    measures: [],
+    attributes: DOWNSAMPLED_FIELDS.map((field) => ({
+      name: downsampledColumn(field),
+      type: 'double',
+    })),
+    comments: [unusedNamesComment(UNUSED_NAMES_MAX)],
+  });
+}
+
 /** Which bins of a materialized view are stored. All times are bounds of bins. */
 export interface Materialization extends ViewBins {
   readonly source: TableId;
+  /** Present if it has no query, but the rows of base/downsampling.ts for all metrics of its source. */
+  readonly isDownsampled?: true;
   /**
    * The only columns of the source that the query sees, so that new ones cannot change its meaning.
    */
@@ -122,7 +140,7 @@ export interface CreateView extends ViewDefinition {
   /** Present for a materialized view. Without a retention, it gets the default of a table. */
   readonly materialized?: Pick<
     Materialization,
-    'sourceColumns' | 'sourceMeasures' | keyof ViewBins
+    'sourceColumns' | 'sourceMeasures' | 'isDownsampled' | keyof ViewBins
   > & {
     /** The query of an existing view, if this one is the same but for further columns. */
     readonly extends?: string;

@@ -149,6 +149,17 @@ export interface ExportFlags extends EndpointFlags {
   readonly connections: string;
 }
 
+export interface HistoryFlags extends EndpointFlags {
+  readonly source: string;
+  readonly database: string;
+  readonly table: string;
+  readonly from?: string;
+  readonly until?: string;
+  readonly match?: string;
+  readonly header?: readonly string[];
+  readonly progress?: string;
+}
+
 export interface TimestreamFlags extends EndpointFlags {
   readonly source: string;
   readonly only?: string;

@@ -2,7 +2,13 @@
 import type { Command } from 'commander';
 import { CLOCK_FORMATS, FILE_KINDS, TIME_FORMATS } from '../import/api.ts';
 import { withEndpoint } from './endpoint-flags.ts';
-import type { CompareFlags, ExportFlags, ImportFlags, TimestreamFlags } from './flags.ts';
+import type {
+  CompareFlags,
+  ExportFlags,
+  HistoryFlags,
+  ImportFlags,
+  TimestreamFlags,
+} from './flags.ts';
 import { aliasedFlag, choice, examples } from './help.ts';
 
 /** The displayed default of flags whose value is detected from the file's content. */
@@ -40,6 +46,13 @@ export function addImport(program: Command): void {
     await importFiles(paths, withDatabase(flags));
   });
   addTimestream(files);
+  addHistory(files, 'prometheus', 'a remote read endpoint', 'http://127.0.0.1:9090');
+  addHistory(
+    files,
+    'victoriametrics',
+    'VictoriaMetrics, or a file of its export',
+    'http://127.0.0.1:8428',
+  );
 }
 
 /** Expands `--table plant.sensors` to `--database plant --table sensors`. */
@@ -147,6 +160,38 @@ function addTimestream(files: Command): void {
     .action(async (flags: TimestreamFlags) => {
       const { importTimestream } = await import('./transfer/timestream.ts');
       await importTimestream(flags);
+    });
+}
+
+function addHistory(
+  files: Command,
+  store: 'prometheus' | 'victoriametrics',
+  what: string,
+  url: string,
+): void {
+  withEndpoint(files.command(store))
+    .description(`copy samples from ${what}`)
+    .addHelpText(
+      'before',
+      examples(
+        `tessera import ${store} --source ${url} \\`,
+        '  --from 2026-01-01 --database metrics',
+      ),
+    )
+    .requiredOption('--source <url>', 'the server, or the whole URL; it may have user:password@')
+    .requiredOption('--database <name>', 'target database, which is created if it is missing')
+    .option('--table <name>', 'target table', 'prometheus')
+    .option('--from <time>', 'only samples at or after this time; required for a server')
+    .option('--until <time>', 'only samples before this time [default: now]')
+    .option('--match <selector>', 'only these series, e.g. {job="node"} [default: all]')
+    .option('--header <headers...>', "headers for the source, e.g. 'X-Scope-OrgID: team'")
+    .option(
+      '--progress <file>',
+      'progress file for resuming [default: <database>.<table>.history.json]',
+    )
+    .action(async (flags: HistoryFlags) => {
+      const { importHistory } = await import('./transfer/history/import-history.ts');
+      await importHistory(store, flags);
     });
 }
 

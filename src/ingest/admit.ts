@@ -10,7 +10,11 @@
  */
 
 import { validation } from '../base/errors.ts';
-import { MEASURE_VALUE_BYTES_MAX, SERIES_BYTES_MAX } from '../base/limits/write.ts';
+import {
+  LABEL_BYTES_MAX,
+  MEASURE_VALUE_BYTES_MAX,
+  SERIES_BYTES_MAX,
+} from '../base/limits/write.ts';
 import type { MeasureType } from '../base/types.ts';
 import {
   type RecordShape,
@@ -25,12 +29,13 @@ import {
   awaitsUpgrade,
   missingPartitionKey,
   type Rejection,
-  SERIES_TOO_LARGE,
   schemaRejectionIn,
+  seriesTooLarge,
   VALUES_TOO_LARGE,
 } from './reasons.ts';
 import { sizeRejection } from './record-rules.ts';
 import type { RecordStates } from './record-states.ts';
+import type { SeriesLimits } from './series-limits.ts';
 import type { TableWrites } from './table-writes.ts';
 import type { TimeWindow } from './time-window.ts';
 import { DOUBLE, typeName } from './value-type.ts';
@@ -41,6 +46,7 @@ interface Target {
   readonly window: TimeWindow;
   /** Whether release 0.4.0 may have to read the rows, which knows only Timestream's rules. */
   readonly isCompatible?: boolean;
+  readonly limits?: SeriesLimits | undefined;
 }
 
 interface Admission extends Target {
@@ -52,11 +58,11 @@ interface Admission extends Target {
 export function admitRecords(
   batch: RecordBatch,
   { rejection, isLate }: RecordStates,
-  { table, writes, window, isCompatible = false }: Target,
+  { table, writes, window, isCompatible = false, limits }: Target,
 ): SchemaAdditions | undefined {
   if (batch.error !== undefined) throw validation(batch.error.message);
   const builder = new SchemaBuilder(table.schema, batch.settings.dimensionsMax);
-  const admission = { table, writes, window, isCompatible, builder, isLate };
+  const admission = { table, writes, window, isCompatible, limits, builder, isLate };
   for (let row = 0; row < batch.records; row++) rejection[row] = checkRecord(batch, row, admission);
   return builder.additions;
 }
@@ -69,7 +75,10 @@ function checkRecord(batch: RecordBatch, row: number, admission: Admission): Rej
   const invalid = admitted === undefined ? (series.form.error ?? shape.error) : shape.error;
   if (invalid !== undefined) throw validation(invalid);
   // A series gets a slot after it has passed this check without one.
-  if (series.bytes > SERIES_BYTES_MAX && !series.form.hasSlot) return SERIES_TOO_LARGE;
+  if (series.bytes > SERIES_BYTES_MAX && !series.form.hasSlot) {
+    if (batch.settings.rules === 'timestream') return seriesTooLarge(SERIES_BYTES_MAX);
+    if (series.bytes > LABEL_BYTES_MAX) return seriesTooLarge(LABEL_BYTES_MAX);
+  }
   const unfit =
     valuesRejection(batch, row, admission) ??
     (admitted?.hasKeyDimension ? undefined : keyRejection(series.form, table));
@@ -77,6 +86,9 @@ function checkRecord(batch: RecordBatch, row: number, admission: Admission): Rej
   const { i32 } = batch.time;
   const placement = window.classify(i32[row * 2]!, i32[row * 2 + 1]!);
   admission.isLate[row] = placement === 'magnetic' ? 1 : 0;
+  // Old rows do not make their series active.
+  const excess = placement === 'memory' ? admission.limits?.check(series) : undefined;
+  if (excess !== undefined) return excess;
   const hasColumns = writes.columnsOf(shape, table.schema) !== undefined;
   if (admitted?.type !== shape.type || !hasColumns) {
     // A record that is rejected for its time must not change the schema.

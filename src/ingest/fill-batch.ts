@@ -3,6 +3,7 @@
  * ids, columns and cells. The table's schema contains all of their names by now. Records are left
  * out if they are rejected, stored already, or belong to another process.
  */
+
 import { assertDefined } from '../base/assert.ts';
 import type { GenerationId, ShardId } from '../base/brand.ts';
 import { ARRIVAL_COLUMN_ID, LOAD_COLUMN_ID, SOURCE_COLUMN_ID } from '../base/hidden-columns.ts';
@@ -12,6 +13,7 @@ import type { Tile } from '../tiles/api.ts';
 import { unpackBytes } from './batch/packed-strings.ts';
 import type { RecordBatch, WriteSettings } from './batch/record-batch.ts';
 import { NO_GENERATION, type Series } from './batch/series.ts';
+import type { RecentSeries } from './recent-series.ts';
 import type { RecordStates } from './record-states.ts';
 import type { TableWrites } from './table-writes.ts';
 import type { TileRoutes } from './tile-routes.ts';
@@ -20,6 +22,7 @@ export interface BatchTarget {
   readonly table: TableEntry;
   readonly writes: TableWrites;
   readonly memory: MemoryStore;
+  readonly recent?: RecentSeries | undefined;
   readonly routes: TileRoutes;
   /** The tile's shard, if another process has to store the tile's rows. */
   readonly remoteShard: (tile: Tile) => ShardId | undefined;
@@ -57,7 +60,7 @@ export function fillBatches(
     const generation = tile.active!;
     // A probe stores nothing, so it must not add series either.
     if (series.generation !== generation && !records.settings.isProbe)
-      resolve(series, generation, target.memory);
+      resolve(series, generation, target);
     addRow(records, row, states.batches.of(tile, generation), target);
   }
   return undefined;
@@ -126,7 +129,12 @@ function place(series: Series, type: number, { table, writes }: TableTarget): vo
 }
 
 /** Looks up the id of a placed series in the generation. */
-function resolve(series: Series, generation: GenerationId, memory: MemoryStore): void {
+function resolve(
+  series: Series,
+  generation: GenerationId,
+  { memory, recent, table }: BatchTarget,
+): void {
+  recent?.add(series.spaceLow ^ table.id);
   series.id = memory.resolveSeries(generation, {
     measureName: series.form.measureName,
     dimensionIds: series.admitted!.dimensionIds,

@@ -28,6 +28,7 @@ import {
   WRITE_DELAY_MEMORY_SHARE,
   WRITES_IN_FLIGHT_MAX,
 } from '../base/limits/write.ts';
+import { ownerOf } from '../base/metric-names.ts';
 import { Shares } from '../base/shares.ts';
 import {
   ARRIVAL_FORMAT,
@@ -52,6 +53,7 @@ import { InsertLocks } from './insert-locks.ts';
 import { type LateLosses, lateLossesOf } from './late-losses.ts';
 import { type IngestMetrics, ingestMetrics } from './metrics.ts';
 import { type Rejection, versionRejection } from './reasons.ts';
+import { RecentSeries } from './recent-series.ts';
 import {
   combineOutcomes,
   type IngestOutcome,
@@ -63,6 +65,7 @@ import {
 import { RecordStates } from './record-states.ts';
 import { RejectionLog } from './rejection-log.ts';
 import { AppendCounters, ConflictingWrite, isPlainWrite } from './row-conflicts.ts';
+import { SeriesLimits } from './series-limits.ts';
 import { type Fence, presentTable, type RowStoreOptions, storeRows } from './store-rows.ts';
 import { TableWrites } from './table-writes.ts';
 import { TileHolds } from './tile-holds.ts';
@@ -131,7 +134,9 @@ export class Ingest {
   readonly #appends: AppendCounters;
   readonly #others: OtherOwners | undefined;
   readonly #tables = new Map<TableId, TableWrites>();
+  readonly #limits = new Map<TableId, SeriesLimits>();
   readonly #attempts: WriteAttempts;
+  readonly #recent = new RecentSeries(() => this.#clock.elapsedMs());
   readonly #holds = new TileHolds();
   readonly #locks: InsertLocks;
   readonly #spareRows: RecordStates[] = [];
@@ -143,7 +148,13 @@ export class Ingest {
     this.#memory = options.memory;
     this.#clock = options.clock;
     this.#timers = options.timers;
-    this.#metrics = options.registry && ingestMetrics(options.registry, () => this.#inFlight.total);
+    this.#metrics =
+      options.registry &&
+      ingestMetrics(
+        options.registry,
+        () => this.#inFlight.total,
+        () => this.#recent.count,
+      );
     this.#losses = options.losses;
     this.#earlier = options.earlier;
     this.#checkTile = options.checkTile;
@@ -155,7 +166,8 @@ export class Ingest {
     this.#locks = new InsertLocks(options);
     this.#attempts = new WriteAttempts(options.clock, options.others === undefined);
     options.catalog.onChange((change) => {
-      if (change.kind === 'table-deleted') this.#tables.delete(change.table.id);
+      if (change.kind === 'table-deleted')
+        for (const known of [this.#tables, this.#limits]) known.delete(change.table.id);
       if (change.kind === 'columns-renamed') this.#forgetNames(change.table.id);
       if (change.kind === 'tiles-changed' && change.retyped !== undefined) {
         this.#forgetNames(change.retyped);
@@ -342,6 +354,7 @@ export class Ingest {
       admitRecords(batch, rows, {
         table,
         writes,
+        limits: only ? undefined : this.#limitsOf(table, nowMs),
         window: new TimeWindow(table, nowMs, batch.settings),
         isCompatible: batch.settings.rules === 'store' && this.#hasOlderMembers(EXPIRY_FORMAT),
       });
@@ -368,6 +381,7 @@ export class Ingest {
       {
         catalog: this.#catalog,
         memory: this.#memory,
+        recent: this.#recent,
         holds: this.#holds,
         locks: this.#locks,
         attempts: this.#attempts,
@@ -395,6 +409,18 @@ export class Ingest {
     const now = presentTable(this.#catalog, table.id);
     if (now !== undefined) return now;
     throw missingTable(table.name);
+  }
+
+  /** Markers count among the series of their owner. */
+  #limitsOf(written: TableEntry, nowMs: number): SeriesLimits | undefined {
+    const { account, database, name } = written;
+    const table = ownerOf(name);
+    const owner =
+      table === name ? written : this.#catalog.forAccount(account).findTable({ database, table });
+    const traits = owner?.schema.traits;
+    if (!owner || !(traits?.seriesPerMetric || traits?.seriesPerJob)) return undefined;
+    if (!this.#limits.has(owner.id)) this.#limits.set(owner.id, new SeriesLimits());
+    return this.#limits.get(owner.id)!.update(traits, nowMs);
   }
 
   #writesOf(table: TableEntry): TableWrites {

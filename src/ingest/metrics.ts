@@ -14,8 +14,20 @@ export interface IngestMetrics {
   readonly delayed: Counter;
 }
 
-export function ingestMetrics(registry: Registry, inFlight: () => number): IngestMetrics {
+export function ingestMetrics(
+  registry: Registry,
+  inFlight: () => number,
+  recentSeries: () => number,
+): IngestMetrics {
   const registers = [registry];
+  new Gauge({
+    name: 'tessera_ingest_recent_series',
+    help: 'Estimated number of distinct series that were added to tiles in the last 10 to 20 minutes.',
+    registers,
+    collect() {
+      this.set(recentSeries());
+    },
+  });
   new Gauge({
     name: 'tessera_ingest_requests_in_flight',
     help: 'Decoded write requests whose outcome is not known yet.',

@@ -3,12 +3,7 @@
  * other records of the request are stored.
  */
 import { assertNever } from '../base/assert.ts';
-import {
-  MEASURE_VALUE_BYTES_MAX,
-  ROW_BYTES_MAX,
-  SERIES_BYTES_MAX,
-  STRING_BYTES_MAX,
-} from '../base/limits/write.ts';
+import { MEASURE_VALUE_BYTES_MAX, ROW_BYTES_MAX, STRING_BYTES_MAX } from '../base/limits/write.ts';
 import { quotedName } from '../base/sql-quotes.ts';
 import type { SchemaError, TableEntry } from '../catalog/api.ts';
 import { versionReason } from '../magnetic/api.ts';
@@ -23,12 +18,10 @@ export interface Rejection {
   readonly existingVersion?: bigint;
 }
 
-export const SERIES_TOO_LARGE: Rejection = {
-  kind: 'limit',
-  reason:
-    'The names and values of the dimensions of a record must not exceed ' +
-    `${SERIES_BYTES_MAX} bytes in total.`,
-};
+export function seriesTooLarge(bytesMax: number): Rejection {
+  const reason = `The names and values of the dimensions of a record must not exceed ${bytesMax} bytes in total.`;
+  return { kind: 'limit', reason };
+}
 
 export const VALUES_TOO_LARGE: Rejection = {
   kind: 'limit',

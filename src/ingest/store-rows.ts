@@ -51,6 +51,7 @@ import {
 } from './conflict-checker.ts';
 import { fillBatches, RoutedSeries } from './fill-batch.ts';
 import type { InsertLocks } from './insert-locks.ts';
+import type { RecentSeries } from './recent-series.ts';
 import type { RecordStates } from './record-states.ts';
 import type { TableWrites } from './table-writes.ts';
 import type { TileHolds } from './tile-holds.ts';
@@ -64,6 +65,7 @@ export interface Fence {
 export interface RowStoreOptions {
   readonly catalog: Catalog;
   readonly memory: MemoryStore;
+  readonly recent?: RecentSeries;
   readonly holds: TileHolds;
   readonly locks: InsertLocks;
   readonly attempts: WriteAttempts;
@@ -125,6 +127,7 @@ export async function storeRows(
         table,
         writes,
         memory,
+        recent: store.recent,
         routes: writes.routes(catalog.state.tiles),
         remoteShard: (tile) => remoteShardOf(tile, store, only),
         isHeld: (tile) => holds.isHeld(tile.id),

@@ -7,7 +7,7 @@ import {
   valuesOf,
 } from '../query/execute/api.ts';
 
-interface Statement extends Pick<QueryRequest, 'sql' | 'serverStep'> {
+interface Statement extends Pick<QueryRequest, 'sql' | 'serverStep' | 'queueMsMax'> {
   readonly caller: Caller;
   readonly signal: AbortSignal;
 }

@@ -38,6 +38,8 @@ export interface WritePlan {
   /** The path of the new file. */
   readonly path: string;
   readonly groupRows?: number;
+  /** DuckDB's dictionaries hold one zero, whose sign all others would get. */
+  readonly hasNegativeZeros?: boolean;
 }
 
 /** Returns the number of rows written. Throws EngineError, which may leave a file behind. */
@@ -59,6 +61,7 @@ function copyStatement(plan: WritePlan): string {
     `ROW_GROUP_SIZE ${groupRows}`,
     `FIELD_IDS {${fieldIds.join(', ')}}`,
     'USE_TMP_FILE false',
+    ...(plan.hasNegativeZeros ? ['DICTIONARY_SIZE_LIMIT 0'] : []),
   ];
   return (
     `COPY (SELECT ${items.join(', ')} FROM (${relation}) AS r) ` +
@@ -67,8 +70,6 @@ function copyStatement(plan: WritePlan): string {
 }
 
 function writtenText({ holds, type, name }: NamedColumn): string {
-  // A dictionary holds one zero, so without this all zeros would get the sign of the first one.
-  if (type === 'DOUBLE') return `r.${name} + CAST(0 AS DOUBLE)`;
   if (type !== 'TIMESTAMP_NS') return `r.${name}`;
   if (holds.kind === 'time') return `make_timestamp_ns(r.${name})`;
   return (

@@ -3,7 +3,7 @@
  */
 import { assertDefined } from '../base/assert.ts';
 import { type ServiceError, validation } from '../base/errors.ts';
-import { SERIES_BYTES_MAX } from '../base/limits/write.ts';
+import { LABEL_BYTES_MAX } from '../base/limits/write.ts';
 import { SLOT_DIMENSION } from '../base/names.ts';
 import { type SchemaAdditions, type TableEntry, utf8Length } from '../catalog/api.ts';
 import { objectColumn, objectsRelation } from '../magnetic/api.ts';
@@ -48,8 +48,8 @@ export async function validateDimensions(
   const measures = groups.map(([measureName, least, most, ...own]) => {
     if (Number(least) === 0 && !schema.traits?.isAppendOnly)
       throw invalid('At least one dimension is required for a row.');
-    if (Number(most) > SERIES_BYTES_MAX)
-      throw invalid(`The dimensions of a row can have at most ${SERIES_BYTES_MAX} bytes.`);
+    if (Number(most) > LABEL_BYTES_MAX)
+      throw invalid(`The dimensions of a row can have at most ${LABEL_BYTES_MAX} bytes.`);
     const dimensions = changed.map(nameOf).filter((name, at) => {
       const [withNull, shortest] = [own[2 * at], own[2 * at + 1]];
       if (name === required && Number(withNull) < 0)

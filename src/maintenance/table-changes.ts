@@ -9,6 +9,7 @@ import {
   type Catalog,
   type ChangeVeto,
   EXPIRY_FORMAT,
+  METRICS_FORMAT,
   VIEWS_FORMAT,
 } from '../catalog/api.ts';
 import type { ChangeTable } from '../query/execute/api.ts';
@@ -30,7 +31,7 @@ export function tableChanges(options: TableChangesOptions): ChangeTable {
     if (older.length > 0) {
       const names = older.join(', ');
       throw validation(
-        format === EXPIRY_FORMAT
+        format !== undefined && format >= EXPIRY_FORMAT
           ? `Materialized views can be created when all members run this version without --compatible-with. Older: ${names}.`
           : `Tables can be changed when all members run this version. Older: ${names}.`,
       );
@@ -42,6 +43,7 @@ export function tableChanges(options: TableChangesOptions): ChangeTable {
 
 function formatOf({ change }: AlterTable): number | undefined {
   if (change.kind !== 'create-view') return undefined;
+  if (change.materialized?.isDownsampled) return METRICS_FORMAT;
   return change.materialized ? EXPIRY_FORMAT : VIEWS_FORMAT;
 }
 

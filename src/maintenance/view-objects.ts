@@ -4,12 +4,15 @@
  *
  *     rows in time order ─► divided among tiles ─► by series, in columns ─► seal job ─► objects
  */
+
 import { assertDefined } from '../base/assert.ts';
 import type { Nanos } from '../base/brand.ts';
 import { validation } from '../base/errors.ts';
 import { VIEW_STRING_BYTES_MAX } from '../base/limits/views.ts';
+import { floorMs } from '../base/ms-ranges.ts';
 import type { Steps } from '../base/steps.ts';
 import { ALL_TIMES, type StoredType } from '../base/types.ts';
+import type { Catalog } from '../catalog/api.ts';
 import {
   ATTRIBUTE_COLUMN_FIRST,
   NON_FINITE_COLUMN,
@@ -21,11 +24,13 @@ import type { VectorView } from '../engine/api.ts';
 import { runInTurns } from '../host/timers.ts';
 import { type MemoryStore, SealedTile, type TileImage, type TileSnapshot } from '../memory/api.ts';
 import type { ResultRow, ViewObjects } from '../query/execute/api.ts';
+import { DownsampledRows } from './downsampled-rows.ts';
 import { type InliningDeps, inlineManifest } from './inline-manifest.ts';
 import type { TileScheduler } from './tile-scheduler.ts';
 import { superseded } from './view-replacement.ts';
 
 export interface ViewObjectsOptions extends InliningDeps {
+  readonly catalog: Catalog;
   readonly memory: Pick<MemoryStore, 'adoptImage'>;
   readonly scheduler: Pick<TileScheduler, 'between' | 'retire'>;
 }
@@ -36,38 +41,59 @@ const ROWS_PER_STEP = 2000;
 
 export function viewObjects(options: ViewObjectsOptions): ViewObjects {
   const { catalog, memory, scheduler } = options;
-  const writeTile = (view: TableEntry, rows: readonly ResultRow[]) =>
-    withViewRows(memory, view, rows, (snapshot) =>
+  const writeTile = (view: TableEntry, image: Steps<TileImage>) =>
+    withImage(memory, image, (snapshot) =>
       scheduler.between((work) => work.objects.writeRows(view, snapshot)),
     );
+  const endOfTile = async ({ id }: TableEntry, time: Nanos): Promise<Nanos> => {
+    const manifest = catalog.state.tiles.manifestAt(id, 0n, time);
+    if (manifest !== undefined) await inlineManifest(options, manifest);
+    const tile = catalog.state.tiles.at(id, 0n, time);
+    if (tile === undefined) throw superseded();
+    return tile.rectangle.timeHi;
+  };
   return {
     retire: (objects) => scheduler.retire(objects),
     async write(view, rows, onWritten) {
       const timeAt = positionsOf(view, 'time')[0]!;
       for (let from = 0; from < rows.length; ) {
-        const time = rows[from]![timeAt] as Nanos;
-        const manifest = catalog.state.tiles.manifestAt(view.id, 0n, time);
-        if (manifest !== undefined) await inlineManifest(options, manifest);
-        const tile = catalog.state.tiles.at(view.id, 0n, time);
-        if (tile === undefined) throw superseded();
+        const end = await endOfTile(view, rows[from]![timeAt] as Nanos);
         let until = from;
-        while (until < rows.length && (rows[until]![timeAt] as Nanos) < tile.rectangle.timeHi)
-          until++;
-        onWritten(await writeTile(view, rows.slice(from, until)));
+        while (until < rows.length && (rows[until]![timeAt] as Nanos) < end) until++;
+        onWritten(await writeTile(view, imageOf(view, rows.slice(from, until))));
         from = until;
+      }
+    },
+    async writeSeries(view, series, onWritten) {
+      const rows = new DownsampledRows();
+      const outcome = await catalog.extendSchema(view.id, await runInTurns(rows.add(series)));
+      if (outcome.kind === 'table-gone') throw superseded();
+      if (outcome.kind === 'refused') throw validation('The view has too many metrics or labels.');
+      const extended = { ...view, schema: outcome.schema };
+      while (rows.firstMs < Infinity) {
+        const end = await endOfTile(view, (BigInt(rows.firstMs) * 1_000_000n) as Nanos);
+        onWritten(await writeTile(extended, rows.take(extended, floorMs(end - 1n))));
       }
     },
   };
 }
 
 /** Lends `use` result rows of a view in the form that a seal job reads. */
-export async function withViewRows<T>(
+export function withViewRows<T>(
   memory: Pick<MemoryStore, 'adoptImage'>,
   view: TableEntry,
   rows: readonly ResultRow[],
   use: (snapshot: TileSnapshot) => Promise<T>,
 ): Promise<T> {
-  const tile = await memory.adoptImage(await runInTurns(imageOf(view, rows)));
+  return withImage(memory, imageOf(view, rows), use);
+}
+
+async function withImage<T>(
+  memory: Pick<MemoryStore, 'adoptImage'>,
+  image: Steps<TileImage>,
+  use: (snapshot: TileSnapshot) => Promise<T>,
+): Promise<T> {
+  const tile = await memory.adoptImage(await runInTurns(image));
   const snapshot = tile.snapshot(ALL_TIMES);
   try {
     return await use(snapshot);

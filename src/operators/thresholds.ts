@@ -59,6 +59,8 @@ export const THRESHOLDS = {
   summedFragmentsMin: 4,
   /** Rows of a table that is sent along with every subplan. */
   broadcastRowsMax: 100_000,
+  /** Samples of a selector that may wait for later objects. Beyond this, their keys are read ahead. */
+  waitingSampleBytesMax: 4 * 1024 * 1024,
   /** With fewer rows for each group, merging states takes a tenth as long as computing them. */
   mergedGroupRowsMin: 100,
   /** An integer of this size is taken for an identifier, which a search finds in few rows. */

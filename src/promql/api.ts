@@ -3,19 +3,27 @@
 export { divisibleIn } from './divisible.ts';
 export { EvaluationError } from './errors.ts';
 export { resultLabels } from './evaluate/result-labels.ts';
-export type { Selection } from './evaluate/steps.ts';
+export type { GivenSeries, Selection, Windows } from './evaluate/steps.ts';
+export { DOWNSAMPLED_FUNCTIONS } from './functions/downsampled-functions.ts';
+export { entriesOf, labelsFrom } from './labels.ts';
 export { acceptedValues, MATCHES, type Matcher, valueTest } from './matchers.ts';
 export { parseDuration, parseNumber } from './numbers.ts';
 export type { Steps } from './parse/ast.ts';
 export { parsePromql, parseSelector } from './parse/parser.ts';
 export { isNumeric } from './parse/type-errors.ts';
-export { checkRange, queryRequest } from './query-request.ts';
-export { STALENESS_MARKER } from './results/remote-read.ts';
+export { cardinalityRequest, checkRange, queryRequest, tableOfSelector } from './query-request.ts';
+export { encodeLabels, encodeSamples, STALENESS_MARKER } from './results/remote-read.ts';
 export { responseOf, resultRowsOf, statesOf } from './run-task.ts';
+export { ABSENT } from './samples.ts';
 export { metricList } from './storage/metric-list.ts';
 export { isPlainLabel, labelSources, narrowingOf } from './storage/narrowing.ts';
-export { otlpMetricName, unitWords } from './storage/otlp-names.ts';
-export { type StoredMeasure, TableMetrics } from './storage/table-metrics.ts';
+export {
+  isFirstMonotonic,
+  isIdentifying,
+  otlpMetricName,
+  unitWords,
+} from './storage/otlp-names.ts';
+export { fieldsColumn, type StoredMeasure, TableMetrics } from './storage/table-metrics.ts';
 export type {
   Listing,
   MetricMapping,

@@ -29,6 +29,10 @@ export class Budget {
     );
   }
 
+  isBelow(share: number): boolean {
+    return this.#bytes < share * this.#bytesMax;
+  }
+
   release(bytes: number): void {
     this.#bytes -= bytes;
   }

@@ -1,6 +1,8 @@
 /** Label matchers. Their regular expressions have RE2's syntax, and match in linear time. */
+
 import { RE2JS } from 're2js';
 import { PROMQL_PATTERN_SIZE_MAX } from '../base/limits/promql.ts';
+import { type Labels, labelValue } from './labels.ts';
 
 /** The order is that of their numbers in remote read. */
 export const MATCHES = ['=', '!=', '=~', '!~'] as const;
@@ -41,6 +43,11 @@ export function valueTest(matcher: Matcher): (value: string) => boolean {
   const { match, value: operand } = matcher;
   const test = isPattern(matcher) ? patternTest(operand) : (value: string) => value === operand;
   return match.startsWith('!') ? (value) => !test(value) : test;
+}
+
+export function labelsTest(matchers: readonly Matcher[]): (labels: Labels) => boolean {
+  const tests = matchers.map((matcher) => ({ name: matcher.name, test: valueTest(matcher) }));
+  return (labels) => tests.every(({ name, test }) => test(labelValue(labels, name)));
 }
 
 function patternTest(pattern: string): (value: string) => boolean {

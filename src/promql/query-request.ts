@@ -1,7 +1,10 @@
 /** Builds the request for an instant or a range query. */
+
 import { validation } from '../base/errors.ts';
-import { PROMQL_STEPS_MAX } from '../base/limits/promql.ts';
+import { ACTIVE_SERIES_MS, PROMQL_STEPS_MAX } from '../base/limits/promql.ts';
+import { TABLE_LABEL } from '../base/metric-names.ts';
 import { selectionsOf, stepCount } from './evaluate/steps.ts';
+import type { Matcher } from './matchers.ts';
 import type { Steps } from './parse/ast.ts';
 import { parsePromql } from './parse/parser.ts';
 import { isNumeric } from './parse/type-errors.ts';
@@ -36,4 +39,22 @@ export function queryRequest(
     selections: selectionsOf(root, steps, lookbackMs),
     output: { kind: 'query', text, root, steps, lookbackMs },
   };
+}
+
+/** Counts the series that are active at this time. */
+export function cardinalityRequest(toMs: number): Omit<MetricsRequest, 'table'> {
+  return {
+    selections: [{ matchers: [], fromMs: toMs - ACTIVE_SERIES_MS, toMs }],
+    output: { kind: 'cardinality' },
+  };
+}
+
+/** Returns the table that a selector reads, and its other matchers. Throws ValidationException. */
+export function tableOfSelector(all: readonly Matcher[], usual: MetricsRequest['table']) {
+  const [named, another] = all.filter(({ name }) => name === TABLE_LABEL);
+  if (named === undefined) return { table: usual, matchers: all };
+  if (named.match !== '=' || another)
+    throw validation(`A selector can name one table, as in {${TABLE_LABEL}="limits"}.`);
+  const matchers = all.filter((each) => each !== named);
+  return { table: { database: usual.database, table: named.value }, matchers };
 }

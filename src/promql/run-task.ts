@@ -11,11 +11,14 @@ import { accumulated } from './evaluate/aggregations.ts';
 import { Annotations } from './evaluate/annotations.ts';
 import { evaluate, resultOf } from './evaluate/evaluate.ts';
 import { Evaluation, type GroupState, type QueryContext } from './evaluate/evaluation.ts';
+import { seriesCounts, tsdbStatus } from './results/cardinality.ts';
+import { downsampled } from './results/downsample.ts';
 import { listItems } from './results/listings.ts';
 import { queryJson, TRUNCATED } from './results/query-json.ts';
 import { readResponse } from './results/remote-read.ts';
 import { ResultRows } from './results/result-rows.ts';
-import { readSeries, type TaskRun } from './storage/series-reader.ts';
+import type { TaskRun } from './storage/scanned-series.ts';
+import { readSeries } from './storage/series-reader.ts';
 import type { MetricsTask, PartialTask, PromqlQuery } from './task.ts';
 
 /** Resolves with the pieces of the body of an HTTP response. */
@@ -27,6 +30,9 @@ export async function responseOf(
   const { output, limit = Infinity, warnings } = task;
   const run = runOf(task, thread, reading);
   if (output.kind === 'remote-read') return [await readResponse(run)];
+  if (output.kind === 'downsample') return [serialize(await downsampled(run, output.binMs))];
+  if (output.kind === 'cardinality')
+    return success([Buffer.from(JSON.stringify(await tsdbStatus(run)))], { warnings });
   if (output.kind === 'query') {
     const evaluation = evaluationOf(run, output);
     const data = await queryJson(output.root, evaluation, limit);
@@ -44,8 +50,13 @@ export async function resultRowsOf(
   reading: RunContext,
 ): Promise<ScanSource> {
   const { output, rows } = task;
-  assert(output.kind === 'query' && rows !== undefined, 'only a query has rows');
-  const series = await resultOf(output.root, evaluationOf(runOf(task, thread, reading), output));
+  assert(rows !== undefined, 'a shape of rows');
+  const run = runOf(task, thread, reading);
+  if (output.kind !== 'query') {
+    const { toMs } = task.selections[0]!;
+    return new ResultRows(await seriesCounts(run), { startMs: toMs, endMs: toMs, stepMs: 0 }, rows);
+  }
+  const series = await resultOf(output.root, evaluationOf(run, output));
   return new ResultRows(series, output.steps, rows);
 }
 
@@ -53,6 +64,7 @@ export async function resultRowsOf(
 interface EncodedStates {
   readonly groups: readonly GroupState[];
   readonly warnings: readonly string[];
+  readonly infos: readonly string[];
 }
 
 /** Runs the task of a subplan. Resolves with the states of its groups, encoded. */
@@ -70,16 +82,18 @@ export async function statesOf(
   const states: EncodedStates = {
     groups: [...groups].map((group) => ({ ...group, state: group.state.state() })),
     warnings: [...evaluation.query.annotations.warning],
+    infos: [...evaluation.query.annotations.info],
   };
   return movable(serialize(states));
 }
 
 /** Decodes what the subplans of a query have returned, and adds their warnings to its own. */
-function receivedBy({ scans }: MetricsTask, { root }: PromqlQuery, { warning }: Annotations) {
+function receivedBy({ scans }: MetricsTask, { root }: PromqlQuery, { warning, info }: Annotations) {
   const entries = divisibleIn(root).flatMap(([selector, node]) => {
     const blocks = scans[selector]!.flatMap(({ input }) => blocksOf(input));
     const all = blocks.map((block) => deserialize(block) as EncodedStates);
     for (const text of all.flatMap(({ warnings }) => warnings)) warning.add(text);
+    for (const text of all.flatMap(({ infos }) => infos)) info.add(text);
     return all.length === 0 ? [] : [[node, all.flatMap(({ groups }) => groups)] as const];
   });
   return new Map(entries);
@@ -97,7 +111,8 @@ function evaluationOf(run: TaskRun, output: PromqlQuery): Evaluation {
     annotations,
     received: receivedBy(run.task, output, annotations),
     lookbackMs,
-    select: (selector, use) => readSeries(run, selector, use),
+    selections: run.task.selections,
+    select: (selector, user) => readSeries(run, selector, user),
     evaluate,
   };
   return new Evaluation(query, steps);

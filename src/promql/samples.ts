@@ -8,40 +8,102 @@
 export const ABSENT = -7.391520846177313e-307;
 export const NEXT_TO_ABSENT = ABSENT * (1 + Number.EPSILON);
 
-/** Samples in the order of time. The arrays are reused from series to series. */
+/**
+ * Samples in the order of time. The arrays are reused from series to series. Besides times and
+ * values, downsampled series have further lanes: `samples`, and perhaps `resets` (base/downsampling.ts).
+ */
 export class Samples {
   times = new Float64Array(256);
   values = new Float64Array(256);
+  lanes = [this.times, this.values];
   count = 0;
+  /** Whether values that are not finite have been left out of a bin. */
+  hasOmissions = false;
+  /** The positions of the samples that are not later than their predecessors. */
+  readonly #breaks: number[] = [];
 
   /** Removes all samples, and makes room for this many. */
-  clear(capacity: number): void {
+  clear(capacity: number, lanes = 2): void {
     this.count = 0;
-    if (capacity <= this.times.length) return;
-    this.times = new Float64Array(Math.max(capacity, 2 * this.times.length));
-    this.values = new Float64Array(this.times.length);
+    this.#breaks.length = 0;
+    const { length } = this.times;
+    if (capacity <= length && lanes === this.lanes.length) return;
+    const grown = Math.max(capacity, Math.ceil(1.5 * length));
+    this.lanes = Array.from({ length: lanes }, () => new Float64Array(grown));
+    this.times = this.lanes[0]!;
+    this.values = this.lanes[1]!;
+  }
+
+  /** Takes in the ascending samples that have been written from `count` up to `end`. */
+  extend(end: number): void {
+    const { times, count } = this;
+    if (count > 0 && count < end && times[count - 1]! >= times[count]!) this.#breaks.push(count);
+    this.count = end;
+  }
+
+  /** Orders all that has been added. A number takes precedence over a marker of the same time. */
+  finish(): void {
+    const breaks = this.#breaks;
+    if (breaks.length === 0 && this.lanes.length === 2) return;
+    for (const [at, from] of breaks.entries()) this.#merge(from, breaks[at + 1] ?? this.count);
+    const { times, values, count } = this;
+    const isNumber = (at: number) => values[at] !== ABSENT && Number.isFinite(values[at]);
+    let first = 0;
+    while (first < count && isNumber(first)) first++;
+    let [numberMs, next] = [times[first - 1], first];
+    this.keep(first, (at) => {
+      while (next < count && (next < at || !isNumber(next))) next++;
+      if (next === at) numberMs = times[at];
+      if (next === at || next === count) return next === at || times[at] !== numberMs;
+      const isWithinBin = (this.lanes[2]?.[next] ?? 1) > 1;
+      this.hasOmissions ||= isWithinBin && values[at] !== ABSENT;
+      return !isWithinBin && times[at] !== numberMs && times[at] !== times[next];
+    });
   }
 
   /** Leaves out staleness markers, as a range vector does. */
   removeAbsent(): void {
-    const { times, values, count } = this;
-    let kept = 0;
-    while (kept < count && values[kept] !== ABSENT) kept++;
-    for (let at = kept; at < count; at++) {
-      if (values[at] === ABSENT) continue;
-      times[kept] = times[at]!;
-      values[kept++] = values[at]!;
+    const { values, count } = this;
+    let first = 0;
+    while (first < count && values[first] !== ABSENT) first++;
+    if (first < count) this.keep(first, (at) => values[at] !== ABSENT);
+  }
+
+  /** Removes the samples from `first` on that fail the test, which may look at later ones. */
+  keep(first: number, test: (at: number) => boolean): void {
+    let kept = first;
+    for (let at = first; at < this.count; at++) {
+      if (!test(at)) continue;
+      for (const lane of this.lanes) lane[kept] = lane[at]!;
+      kept++;
     }
     this.count = kept;
   }
 
-  /** Samples of the same time keep their order. */
-  sort(): void {
-    const [times, values] = [this.times.slice(0, this.count), this.values.slice(0, this.count)];
-    const order = Array.from(times.keys()).sort((a, b) => times[a]! - times[b]!);
-    for (let at = 0; at < order.length; at++) {
-      this.times[at] = times[order[at]!]!;
-      this.values[at] = values[order[at]!]!;
+  /** Returns the position of the first sample after this time. */
+  after(ms: number): number {
+    let [low, high] = [0, this.count];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (this.times[middle]! > ms) high = middle;
+      else low = middle + 1;
+    }
+    return low;
+  }
+
+  /** Merges a run into the samples before it. Those of the same time keep their order. */
+  #merge(from: number, until: number): void {
+    const { lanes, times } = this;
+    let end = from;
+    while (end < until && times[end]! < times[from - 1]!) end++;
+    const run = lanes.map((lane) => lane.slice(from, end));
+    for (let own = from - 1, other = end - from - 1; other >= 0; ) {
+      const to = own + other + 1;
+      const isOwn = own >= 0 && times[own]! > run[0]![other]!;
+      for (let lane = 0; lane < lanes.length; lane++)
+        lanes[lane]![to] = isOwn ? lanes[lane]![own]! : run[lane]![other]!;
+      if (isOwn) own--;
+      else other--;
     }
   }
 }

@@ -21,12 +21,21 @@ export interface Listing {
   readonly label?: string;
   /** Further names or values, which the catalog has. */
   readonly known?: readonly string[];
+  /** The items that the series of each scanned measure can add, as far as the catalog knows. */
+  readonly possible?: ReadonlyMap<string, readonly string[] | undefined>;
 }
 
 export interface MetricsRequest {
   readonly table: { readonly database: string; readonly table: string };
   readonly selections: readonly Selection[];
-  readonly output: PromqlQuery | Listing | { readonly kind: 'remote-read' };
+  readonly output:
+    | PromqlQuery
+    | Listing
+    | { readonly kind: 'remote-read' }
+    | { readonly kind: 'cardinality' }
+    | { readonly kind: 'downsample'; readonly binMs: number };
+  /** Downsampled views with longer bins are not read. */
+  readonly binMsMax?: number;
   /** The most series, names or values to return. */
   readonly limit?: number | undefined;
 }
@@ -34,6 +43,10 @@ export interface MetricsRequest {
 /** How the series of a table become metrics. */
 export interface MetricMapping {
   readonly columns: readonly ValueColumn[];
+  /** Present if the measures differ in their columns. */
+  readonly columnsByMeasure?: ReadonlyMap<string, readonly ValueColumn[]> | undefined;
+  /** The labels of the dimensions that have a former name. */
+  readonly renamed?: ReadonlyMap<string, string> | undefined;
   /** By measure name. */
   readonly otlp: ReadonlyMap<string, OtlpNames>;
   readonly isTranslated: boolean;
@@ -46,10 +59,12 @@ export interface SeriesScan extends MetricMapping {
 }
 
 export interface MetricsTask extends MetricsRequest {
-  /** The scans of each selection. At equal times, the samples of a later one take precedence. */
+  /** The scans of each selection. */
   readonly scans: readonly (readonly SeriesScan[])[];
   readonly warnings: readonly string[];
   readonly bytesMax: number | undefined;
+  /** The size of the samples that may wait for later objects before keys are read ahead. */
+  readonly waitingBytesMax: number;
   /** Present if SQL reads the result. */
   readonly rows?: RowShape;
 }

@@ -16,7 +16,16 @@ export { EarlierRows } from './cache/earlier-rows.ts';
 export { LastValueCache } from './cache/last-value-cache.ts';
 export { ObjectCache } from './cache/object-cache.ts';
 export { type OpenOperator, openOperator } from './execute/execute.ts';
-export { meterCursors, type RunContext, readingOf, timed, VALUE_BYTES } from './execute/meters.ts';
+export {
+  contextOf,
+  meterCursors,
+  type RunContext,
+  readingOf,
+  timed,
+  VALUE_BYTES,
+} from './execute/meters.ts';
+export { readObjectTiles } from './execute/object-tiles.ts';
+export { openRows, openTile } from './execute/open-tiles.ts';
 export { type ReadRequest, type ReadResult, serveRead } from './execute/read-request.ts';
 export { resultBlocks } from './execute/result-blocks.ts';
 export {
@@ -26,7 +35,6 @@ export {
   sampledValues,
   sampleOf,
 } from './execute/sampled-values.ts';
-export { scanBySeries } from './execute/series-scan.ts';
 export { decodeGroups, encodeGroups } from './kernel/groups/encoded-groups.ts';
 export type { PartialColumn } from './kernel/groups/key-values.ts';
 export type { PartialGroups } from './kernel/groups/partial-groups.ts';
@@ -46,8 +54,11 @@ export {
   type RemoteFragmentMetrics,
   remoteFragmentMetrics,
 } from './metrics.ts';
+export { locateSeries } from './read/decode-object.ts';
+export { ObjectCursor, type PlacedSeries, placedSeries } from './read/object-cursor.ts';
 export type { ColumnImage, PackRequest } from './read/packed/pack-column.ts';
 export type { ReadingThread } from './read/read-context.ts';
+export { filesOf } from './read/read-context.ts';
 export { TileDictionaries } from './read/tile-dictionaries.ts';
 export { FragmentRunner, type FragmentRunnerOptions } from './remote/fragment-runner.ts';
 export {

@@ -2,12 +2,7 @@
 
 import type { StoreRule } from '../access/api.ts';
 import { METADATA_SAVE_MS } from '../base/limits/substrate.ts';
-import {
-  type Catalog,
-  COMMIT_PROTOCOL_FORMAT,
-  createCatalog,
-  EXPIRY_FORMAT,
-} from '../catalog/api.ts';
+import { type Catalog, COMMIT_PROTOCOL_FORMAT, createCatalog } from '../catalog/api.ts';
 import { MEMBER_TOKEN_HEADER } from '../cluster/api.ts';
 import { BackgroundTask } from '../host/background-task.ts';
 import type { MagneticMetrics, MagneticStore } from '../magnetic/api.ts';
@@ -61,7 +56,7 @@ export async function openStores(
     accountId: config.accountId,
     // In-memory servers skip soft deletion: they are for tests, which create many tables.
     keepsTables: () => config.keepDeletedMs > 0 && !config.inMemory && !olderMembers?.().length,
-    olderMembers: () => olderMembers?.(EXPIRY_FORMAT) ?? [],
+    olderMembers: (format) => olderMembers?.(format) ?? [],
   });
   const metrics = newMagneticMetrics(registry, catalog);
   const magnetic = await openMagneticStore(deps, storage, {

@@ -16,6 +16,7 @@ const ROOT = join(import.meta.dirname, '..', '..');
 /** The reasons, by the beginning of a command. */
 const NOT_RUN: Readonly<Record<string, string>> = {
   'npx tessera query "INSERT INTO plant.sensors (host,': 'needs a table with a misspelt measure',
+  'npx tessera import prometheus': 'needs Prometheus; test/clients/prometheus.test.ts has one',
   'npx tessera cluster dev': 'needs nats-server; test/cluster/dev.test.ts runs it',
   'npx tessera cluster add-shards': 'needs a cluster; test/cluster/roles.test.ts has one',
   'export NATS_ZONE': 'is for a machine in each of three zones; test/cluster has them on one',

@@ -1,13 +1,18 @@
 /** Prometheus, its node exporter, promtool, vmalert and Alertmanager against the server, unmodified. */
+
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { gzipSync } from 'node:zlib';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { freePorts } from '../../src/cli/processes/free-ports.ts';
 import { type ApiResponse, differenceOf, matrixOf, promqlClient } from '../promql/client.ts';
 import { codeBlockWith } from '../support/guide-blocks.ts';
-import { startTessera, type Tessera } from '../support/tessera.ts';
+import { rowsOf } from '../support/rows.ts';
+import { runCommand, startTessera, type Tessera } from '../support/tessera.ts';
 
 const PATIENT = { timeout: 120_000, interval: 500 };
 const GUIDE = 'docs/guides/alerting.md';
@@ -54,7 +59,29 @@ function start(command: string): ChildProcess {
 const address = async () => `127.0.0.1:${(await freePorts(1))[0]}`;
 const save = (name: string, content: string) => writeFileSync(join(server.dataDir, name), content);
 
-test('the panels of a node dashboard agree with Prometheus', { timeout: 400_000 }, async () => {
+async function imported(
+  store: string,
+  source: string,
+  database: string,
+  from = Date.now() - 3_600_000,
+) {
+  const flags = {
+    source,
+    database,
+    from: new Date(from).toISOString(),
+    data: server.dataDir,
+    progress: join(server.dataDir, 'progress'),
+  };
+  return await runCommand([
+    'import',
+    store,
+    ...Object.entries(flags).map(([name, value]) => `--${name}=${value}`),
+  ]);
+}
+
+test('the panels of a node dashboard and imported history agree with Prometheus', {
+  timeout: 400_000,
+}, async () => {
   const [node, prometheus] = [await address(), await address()];
   const key = `${server.accessKeyId}:${server.secretAccessKey}`;
   const remote = {
@@ -93,6 +120,19 @@ test('the panels of a node dashboard agree with Prometheus', { timeout: 400_000 
       query,
     ).toBeUndefined();
   }
+  expect(await imported('prometheus', `http://${prometheus}`, 'history')).toMatchObject({
+    code: 0,
+  });
+  for (const query of ['{job="node"}[1h]', '{job="node"}']) {
+    const instant = { query, time: `${end}` };
+    const response = await fetch(
+      `http://${prometheus}/api/v1/query?${new URLSearchParams(instant)}`,
+    );
+    const found = matrixOf(await promqlClient(server, 'history').call('query', instant));
+    expect(
+      differenceOf(found, matrixOf((await response.json()) as ApiResponse), { share: 0 }),
+    ).toBeUndefined();
+  }
   const url = `${server.url.replace('//', `//${server.accessKeyId}:${encodeURIComponent(server.secretAccessKey)}@`)}/prometheus/metrics`;
   const promtool = (...args: string[]) => `${execFileSync('promtool', ['query', ...args])}`;
   expect(promtool('instant', url, 'up')).toContain(`up{instance="${node}", job="node"} => 0`);
@@ -102,28 +142,102 @@ test('the panels of a node dashboard agree with Prometheus', { timeout: 400_000 
   expect((await client.call('metadata')).data).toMatchObject({ node_load1: [{ type: 'gauge' }] });
 });
 
-test("the guide's alert on a sensor fires and resolves", { timeout: 400_000 }, async () => {
+test('history comes from VictoriaMetrics, or from a file of its export', {
+  timeout: 400_000,
+}, async () => {
+  const url = `http://${await address()}`;
+  start(`victoria-metrics -httpListenAddr=${new URL(url).host} -storageDataPath=victoria`);
+  const nowMs = Date.now();
+  const samples = Array.from(
+    { length: 12_000 },
+    (_, at) => [at % 999 ? at / 4 : -Infinity, BigInt(nowMs - 3_100_000 + 250 * at)] as const,
+  );
+  const series = [{ labels: { __name__: 'a:b', note: '"values":[NaN]' }, samples }];
+  await expect.poll(() => promqlClient({ url }, 'any').write(series), PATIENT).toBeUndefined();
+  await promqlClient(server, 'direct').write(series);
+  const exported = async () => (await fetch(`${url}/api/v1/export?match[]=a:b`)).text();
+  await expect.poll(exported, PATIENT).toContain(`${samples.at(-1)![1]}`);
+  const file = join(server.dataDir, 'export.jsonl.gz');
+  writeFileSync(file, gzipSync(await exported()));
+  const all = (database: string) =>
+    promqlClient(server, database).call('query', { query: 'a:b[2h]' });
+  for (const [database, source] of Object.entries({ url, file })) {
+    expect((await imported('victoriametrics', source, database)).stderr).toContain(
+      'Imported 12,000 samples',
+    );
+    expect(await all(database)).toEqual(await all('direct'));
+  }
+  writeFileSync(file, gzipSync(await exported()).subarray(0, 999));
+  expect(await imported('victoriametrics', file, 'cut')).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining('export.jsonl.gz'),
+  });
+});
+
+test('an import of history resumes, and asks for less if the source has a limit', async () => {
+  const from = Math.floor(Date.now() / 1000) * 1000 - 3_600_000;
+  const starts: number[] = [];
+  const source = createServer(async (request, response) => {
+    const form = new URLSearchParams(`${await request.toArray()}`);
+    const [first, end] = [1000 * Number(form.get('start')), 1000 * Number(form.get('end'))];
+    if (end - first > 900_000) return response.writeHead(422).end('the limit is exceeded');
+    if (starts.push(first) === 4) return response.writeHead(401).end('no longer');
+    const timestamps = Array.from({ length: 60 }, (_, at) => from + 60_000 * at);
+    return response.end(
+      JSON.stringify({ metric: { __name__: 'x' }, timestamps, values: timestamps }),
+    );
+  }).listen(0, '127.0.0.1');
+  onTestFinished(() => void source.close());
+  await once(source, 'listening');
+  const run = () =>
+    imported(
+      'victoriametrics',
+      `http://127.0.0.1:${(source.address() as AddressInfo).port}`,
+      'resumed',
+      from,
+    );
+  expect((await run()).stderr).toContain('answers 401: no longer');
+  expect((await run()).stderr).toMatch(/Resuming at 11%.*Imported 60 samples/s);
+  expect(starts[4]).toBe(starts[3]);
+});
+
+test("the guide's alerts fire and resolve, and its rule is recorded", {
+  timeout: 400_000,
+}, async () => {
   const [manager, evaluator] = [await address(), await address()];
   const headers = { authorization: `Token ${server.accessKeyId}:${server.secretAccessKey}` };
-  const alertsAt = async (celsius: number) => {
+  const alertsAt = async (celsius: number, rooms = ['cellar', 'attic']) => {
     await fetch(`${server.url}/write?db=plant&create=all`, {
       method: 'POST',
       headers,
-      body: `sensors,room=cellar celsius=${celsius}`,
+      body: rooms.map((room) => `sensors,room=${room} celsius=${celsius}`).join('\n'),
     });
     return await (await fetch(`http://${manager}/api/v2/alerts`)).json();
   };
-  save('rules.yml', codeBlockWith(GUIDE, 'groups:').replace(/(interval|for): \w+/g, '$1: 1s'));
+  const statements = codeBlockWith(GUIDE, 'CREATE TABLE').trim().split('\n');
+  for (const sql of ['CREATE SCHEMA plant', ...statements]) await rowsOf(server.query, sql);
+  save(
+    'rules.yml',
+    codeBlockWith(GUIDE, 'groups:')
+      .replaceAll('30m', '5s')
+      .replace(/(interval|for): \w+/g, '$1: 1s'),
+  );
   save(
     'alertmanager.yml',
     codeBlockWith(GUIDE, 'receivers:').replace(/^ +webhook_configs.*/ms, ''),
   );
   for (const program of ['prometheus-alertmanager --', 'vmalert -']) {
-    const command = codeBlockWith(GUIDE, program).replace('http://127.0.0.1:8453', server.url);
+    const command = codeBlockWith(GUIDE, program).replaceAll('http://127.0.0.1:8453', server.url);
     start(command.replace('127.0.0.1:9093', manager).replace('127.0.0.1:8880', evaluator));
   }
   await expect
     .poll(() => alertsAt(31), PATIENT)
     .toMatchObject([{ labels: { alertname: 'TooWarm', room: 'cellar' } }]);
-  await expect.poll(() => alertsAt(20), PATIENT).toEqual([]);
+  await expect
+    .poll(() => alertsAt(15, ['cellar']), PATIENT)
+    .toMatchObject([{ labels: { alertname: 'SensorSilent', room: 'attic' } }]);
+  await expect.poll(() => alertsAt(15), PATIENT).toEqual([]);
+  const recorded = () =>
+    promqlClient(server, 'plant/recorded').call('query', { query: 'plant:celsius:max' });
+  await expect.poll(recorded, PATIENT).toHaveProperty('data.result.0.value.1', '15');
 });

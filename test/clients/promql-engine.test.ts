@@ -27,7 +27,7 @@ function expectedOf(all: readonly SentSeries[], queries: readonly Query[]): ApiR
   });
   const series = all.map(({ labels, samples }) => ({
     labels,
-    samples: samples.map((each) => each.map(String)),
+    samples: samples.map((each) => each.map((cell) => (Object.is(cell, -0) ? '-0' : `${cell}`))),
   }));
   const program = resolve('test/clients/programs/promql-engine.go');
   const options = { input: JSON.stringify({ series, queries }), maxBuffer: 2 ** 30 };

@@ -46,3 +46,10 @@ test('finds a counter, charts its rate by its own labels, and takes PromQL', asy
     .first()
     .waitFor();
 });
+
+test('the details of the table name the metrics and jobs with the most series', async () => {
+  const page = await open();
+  await page.goto(page.url().replace(/#.*|$/, '#tables=plant/pumps'));
+  for (const name of ['disk_reads_total 2', 'node 32'])
+    await expect.poll(() => page.getByRole('row', { name }).count()).toBe(1);
+});

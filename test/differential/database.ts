@@ -80,6 +80,7 @@ const LOWERED: Thresholds = {
   mergedGroupRowsMin: 10_000,
   manySeriesMin: 1,
   lookupShareMax: 1,
+  waitingSampleBytesMax: 0,
 };
 
 /** Divides every scan among the query workers, however few rows it has. */

@@ -166,7 +166,6 @@ describe('with samples', () => {
     [400, 'query', { query: 'sum(' }, '"query": 1:5: parse error'],
     [400, 'query', { query: 'up offset (4m) % Inf' }, 'duration out of range'],
     [400, 'query', { query: 'limitk(1, up)' }, '"limitk" is experimental'],
-    [400, 'query', { query: 'histogram_sum(up)' }, 'native histograms'],
     [400, 'query', { query: 'up{a=~"(?=b)"}' }, 'error parsing regexp'],
     [400, 'query', { query: `up{a=~"${'a{999}'.repeat(99)}"}` }, 'too large'],
     [400, 'query', { query: '('.repeat(9999) }, 'levels deep'],

@@ -30,7 +30,7 @@ export class RandomMetrics {
         const counter = (size: number) => (last: number) =>
           (this.#below(60) ? last : 0) + this.#below(size);
         const odd = () =>
-          [Number.NaN, Infinity, -Infinity, 0, -1][this.#below(12)] ?? this.#below(4);
+          [Number.NaN, Infinity, -Infinity, 0, -0, -1][this.#below(12)] ?? this.#below(4);
         return [
           ...['x', 'y'].map((pod) => this.#series(of('hits_total', { pod }), counter(50))),
           ...['0.5', '2', '10', '+Inf'].map((le, at) =>

@@ -5,6 +5,7 @@
 
 import { NATS_VERSION_SAFE } from '../../base/limits/substrate.ts';
 import { type EarlierRelease, HELD_BACK } from '../../host/config/earlier-releases.ts';
+import { memoryLimitFor } from '../../host/config/memory-plan.ts';
 import { nodeWarning } from '../../host/node-support.ts';
 import type { Values } from './metric-values.ts';
 
@@ -24,6 +25,9 @@ const CLOCK_SECONDS_MAX = 10;
 const FSYNC_SECONDS_MAX = 0.05;
 /** Minimum number of fsyncs in ten minutes for their mean to be meaningful. */
 const FSYNCS_MIN = 100;
+/** Memory for the key of a series and enough rows to make sealing it worthwhile. */
+const ACTIVE_SERIES_BYTES = 2048;
+const EARLY_FLUSHES_MIN = 3;
 const FAILURES_MAX = 3;
 const TABLES_NAMED_MAX = 5;
 const WEEK_SECONDS = 7 * 86_400;
@@ -66,6 +70,25 @@ const SERVER_RULES: readonly Rule[] = [
       if (!(used > FULL_SHARE)) return NOTHING;
       const text = `The memory for new rows is ${percent(used)} full.`;
       return [[text, 'Add memory, or shorten the memory store retention of large tables.']];
+    },
+  },
+  {
+    name: 'series-outgrow-memory',
+    runbook: 'memory-short',
+    find(values) {
+      const series = values.of('tessera_ingest_recent_series');
+      const storeBytes = series * ACTIVE_SERIES_BYTES;
+      const flushes = values.growth('tessera_tile_work_seconds_count', { kind: 'relieve' });
+      if (flushes < EARLY_FLUSHES_MIN || storeBytes <= values.of('tessera_memory_limit_bytes'))
+        return NOTHING;
+      const count = Number(series.toPrecision(2)).toLocaleString('en-US');
+      const limit = Math.ceil(memoryLimitFor(storeBytes) / 2 ** 30);
+      return [
+        [
+          `About ${count} active series outgrow the memory store, so each is sealed after few rows.`,
+          `They need --memory-limit ${limit}G, with the default --memory-store-limit.`,
+        ],
+      ];
     },
   },
   {

@@ -11,7 +11,7 @@ import {
   BOOLEAN,
   DOUBLE,
   MeasureShape,
-  type Series,
+  Series,
   TIMESTAMP,
 } from '../../ingest/api.ts';
 import type { RequestDeps } from './protocol-endpoint.ts';
@@ -42,10 +42,10 @@ export class MetricExtras {
   readonly #descriptions = new Map<string, DescribedMetric>();
 
   describe(metric: DescribedMetric): void {
-    const [name, { type, unit }] = metric;
+    const [name, { type, unit, isCumulative }] = metric;
     if (name === '' || name.length > MEASURE_NAME_BYTES_MAX) return;
     if (this.#descriptions.size < MEASURE_NAMES_PER_TABLE_MAX)
-      this.#descriptions.set(`${type} ${unit} ${name}`, metric);
+      this.#descriptions.set(`${type} ${isCumulative} ${unit} ${name}`, metric);
   }
 
   /** Calls `onLost` for each marker that is rejected. Throws errors that a retry may not get. */
@@ -74,10 +74,25 @@ export class MetricExtras {
     const report = new LostMarkers((at, reason) => onLost(markers[at]!, reason));
     // With version 0, a start time and a value of the same sample complete each other.
     const own = { ...markersOf(name), version: 0n, report, bytes: markers.length * MARKER_BYTES };
+    const current = deps.catalog.findTable(name)?.schema.formerNames;
     await writeBody({ ...request, ...own, creates: 'none' }, deps, (writer) =>
-      readerOf(markers, writer),
+      readerOf(current?.size ? markers.map((each) => renamed(each, current)) : markers, writer),
     );
   }
+}
+
+/** Only the schema of the table itself decides what a name means. */
+function renamed(marker: Marker, current: ReadonlyMap<string, string>): Marker {
+  const { measureName, names } = marker.series.form;
+  const values = marker.series.dimensions().map(({ value }) => value);
+  return {
+    ...marker,
+    series: Series.of(
+      measureName,
+      names.map((name) => current.get(name) ?? name),
+      values,
+    ),
+  };
 }
 
 class LostMarkers extends WriteReport {

@@ -17,7 +17,7 @@ export const SAMPLE_RULES = {
  */
 export function metricSeries(metric: string, labels: readonly Label[]): Series | string {
   const measureName = measureNameOf(metric);
-  const error = measureNameError(measureName);
+  const error = measureNameError(measureName, 'store');
   if (error !== undefined) return error;
   if (new Set(labels.map(({ name }) => name)).size < labels.length) {
     return 'duplicate labels';

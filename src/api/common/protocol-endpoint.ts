@@ -4,6 +4,7 @@
  *
  *   admit (access, readiness)  →  body  →  write  →  response  |  error
  */
+
 import type { Caller } from '../../base/caller.ts';
 import { ServiceError, type ServiceErrorName } from '../../base/errors.ts';
 import { RETRY_AFTER_SECONDS } from '../../base/limits/requests.ts';
@@ -15,6 +16,7 @@ import type { RequestHeaders } from '../../http/route.ts';
 import type { QueryService } from '../../query/execute/api.ts';
 import type { Access } from './access.ts';
 import type { EndpointMetrics } from './metrics.ts';
+import type { NameRecounts } from './name-recounts.ts';
 import type { RequestIdentities, RequestIdentity } from './request-identities.ts';
 import type { BatchTarget } from './write-body.ts';
 import type { WriteQueue, WriteQueues } from './write-queues.ts';
@@ -24,6 +26,7 @@ import { type Noun, WriteReport } from './write-report.ts';
 export interface EndpointDeps extends Pick<BatchTarget, 'ingest' | 'tables'> {
   readonly identities: RequestIdentities;
   readonly queues: WriteQueues;
+  readonly names: NameRecounts;
   readonly clock: Clock;
   readonly catalog: AccountCatalog;
   readonly queries: QueryService;

@@ -1,4 +1,5 @@
 /** The routes of all non-AWS protocols. They exist from startup, and accept writes once opened. */
+
 import type { AuditLog } from '../../access/api.ts';
 import type { Catalog } from '../../catalog/api.ts';
 import { type Clock, systemClock } from '../../host/clock.ts';
@@ -16,6 +17,7 @@ import { resultRoutes } from '../results/endpoint.ts';
 import { trinoRoutes } from '../trino/endpoints.ts';
 import type { Access } from './access.ts';
 import type { EndpointMetrics } from './metrics.ts';
+import { NameRecounts } from './name-recounts.ts';
 import { type EndpointContext, type EndpointDeps, endpointRoute } from './protocol-endpoint.ts';
 import { RequestIdentities } from './request-identities.ts';
 import { TableMaker } from './table-maker.ts';
@@ -67,7 +69,13 @@ export class ProtocolEndpoints {
       const cached = accounts.get(accountId);
       if (cached !== undefined) return cached;
       const catalog = whole.forAccount(accountId);
-      const account = { ...shared, catalog, tables: new TableMaker(catalog, region, auditLog) };
+      const names = new NameRecounts({ ...deps, catalog });
+      const account = {
+        ...shared,
+        catalog,
+        names,
+        tables: new TableMaker(catalog, region, auditLog),
+      };
       accounts.set(accountId, account);
       return account;
     };

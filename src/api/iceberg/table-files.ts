@@ -24,6 +24,7 @@ import { floorMs, type MsRange, msRangeOf } from '../../base/ms-ranges.ts';
 import { done, runWaits } from '../../base/waits.ts';
 import {
   type Catalog,
+  isDownsampled,
   isMaterialized,
   liveBins,
   missingTable,
@@ -294,7 +295,8 @@ export class TableFiles {
       const state = [...states, ...keys, ...snapshot.uncommittedIds(read)].join(' ');
       return { tile, state, hot, held };
     });
-    const bins = isMaterialized(table) ? liveBins(catalog.state, table) : [];
+    const bins =
+      isMaterialized(table) && !isDownsampled(table) ? liveBins(catalog.state, table) : [];
     const untilMs = this.#period === WHOLE_TABLE ? Infinity : floorMs(this.#period.untilTime);
     const live = unionOf(intersectionOf(bins, [[floorMs(oldest), untilMs]]), VIEW_SCANS_MAX);
     return { snapshot, table, atMs: clock.nowMs(), oldest, tiles, live };

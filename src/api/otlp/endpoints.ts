@@ -7,6 +7,7 @@
  * Exporters append these paths to a base URL, which therefore cannot have a query string. The
  * parameters `db` and `create` can be sent as the headers X-Tessera-Db and X-Tessera-Create instead.
  */
+
 import { OTLP_BODY_BYTES_MAX } from '../../base/limits/requests.ts';
 import type { BufferedRoute, HttpPage, RequestHead } from '../../http/buffered-route.ts';
 import type { RequestHeaders, Route, RouteHandler } from '../../http/route.ts';
@@ -20,6 +21,7 @@ import {
   refusalOf,
   withRetryAfter,
 } from '../common/protocol-endpoint.ts';
+import { checkUnscoped } from '../common/tenants.ts';
 import { requireTable, writeBody } from '../common/write-body.ts';
 import type { WriteReport } from '../common/write-report.ts';
 import { protobufFromJson } from './json-request.ts';
@@ -104,6 +106,7 @@ async function write(
 ): Promise<WriteReport> {
   const destination = destinationIn(head);
   const { database, table = TABLE_DEFAULT, creates } = destination;
+  checkUnscoped(head, database);
   requireTable(deps.caller, { database, table });
   const content =
     mediaTypeOf(head) === JSON_TYPE
@@ -134,6 +137,7 @@ async function write(
   starts.commit(id ?? deps.catalog.findTable(request)?.id, report);
   if (damage !== undefined) throw damage;
   report.finish();
+  if (report.failed > 0) deps.names.recountIfFull({ database, table }, deps.caller);
   return report;
 }
 

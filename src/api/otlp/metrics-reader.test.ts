@@ -139,10 +139,9 @@ describe('data points', () => {
     [gauge('g', { asDouble: 1 }), 'has no timestamp'],
     [gauge('g', { ...valid, timeUnixNano: `${2n ** 63n}` }), 'out of range'],
     [gauge('', valid), 'has no name'],
-    [gauge('time', valid), 'The name is reserved'],
     [gauge('n'.repeat(100_000), valid), 'more than 256 bytes'],
     [
-      gauge('g', { ...valid, attributes: attributesOf({ a: 'b', long: 'x'.repeat(3000) }) }),
+      gauge('g', { ...valid, attributes: attributesOf({ a: 'b', long: 'x'.repeat(13_000) }) }),
       "'long'",
     ],
     [gauge('g', { ...valid, attributes: attributesOf({ a: 'x'.repeat(70_000) }) }), '65536 bytes'],
@@ -245,9 +244,11 @@ describe('attributes', () => {
   test('of one resource are not taken for those of another', async () => {
     const { scopeMetrics } = one({}).resourceMetrics[0]!;
     const of = (pod: string) => ({ resource: { attributes: attributesOf({ pod }) }, scopeMetrics });
-    const { rows, errors } = await read({ resourceMetrics: ['1', 'x'.repeat(3000), '2'].map(of) });
+    const { rows, errors } = await read({
+      resourceMetrics: ['1', 'x'.repeat(13_000), '2'].map(of),
+    });
     expect(rows.map(([, { pod }]) => pod)).toEqual(['1', '2']);
-    expect(errors).toEqual(["g: the attributes take more than 2048 bytes; the largest is 'pod'"]);
+    expect(errors).toEqual(["g: the attributes take more than 12288 bytes; the largest is 'pod'"]);
   });
 
   test('that are not UTF-8 reject their point', async () => {

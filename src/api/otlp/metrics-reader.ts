@@ -6,7 +6,7 @@
  * They reveal a conflict with a stored point. A second pass writes the rest of the accepted points.
  */
 import { MEASURE_NAME_BYTES_MAX, MEASURE_NAMES_PER_TABLE_MAX } from '../../base/limits/write.ts';
-import { TableSchema } from '../../catalog/api.ts';
+import { freeNames, TableSchema } from '../../catalog/api.ts';
 import { type BatchWriter, BIGINT, DOUBLE, SCALAR_SHAPES, type Series } from '../../ingest/api.ts';
 import type { MetricExtras } from '../common/metric-extras.ts';
 import type { BodyReader } from '../common/write-body.ts';
@@ -46,7 +46,7 @@ export class MetricsReader implements BodyReader {
 
   constructor(request: MetricsRequest, cache: SeriesCache) {
     this.#request = request;
-    this.#series = new SeriesFinder(cache);
+    this.#series = new SeriesFinder(cache, request.schema);
     this.#points = new PointCursor(request.body);
     this.#point = new DataPoint(request.body);
   }
@@ -126,11 +126,11 @@ export class MetricsReader implements BodyReader {
 
   /** Throws PointError for what ingest would reject in only some rows of a point. */
   #checkRows(samples: readonly Sample[], series: readonly Series[]): void {
-    const { measures } = this.#request.schema ?? TableSchema.empty;
+    const { schema = TableSchema.empty } = this.#request;
     const added = new Set<string>();
     for (const [at, { form }] of series.entries()) {
       const { measureName } = form;
-      const type = measures.get(measureName)?.type;
+      const type = schema.measures.get(measureName)?.type;
       if (type === undefined && !this.#newNames.has(measureName)) added.add(measureName);
       if (
         type !== undefined &&
@@ -139,7 +139,7 @@ export class MetricsReader implements BodyReader {
         throw new PointError(`the measure ${measureName} already exists with type ${type}`);
       }
     }
-    if (measures.size + this.#newNames.size + added.size > MEASURE_NAMES_PER_TABLE_MAX) {
+    if (added.size > 0 && this.#newNames.size + added.size > freeNames(schema).metrics) {
       throw new PointError(`a table can have at most ${MEASURE_NAMES_PER_TABLE_MAX} measure names`);
     }
     for (const name of added) this.#newNames.add(name);

@@ -5,11 +5,18 @@
  * point, the scope, the resource. The others get their level as a prefix, as in `resource.host`. No
  * value is discarded, because distinct series would then be merged.
  */
+
 import { OTLP_MESSAGE_BYTES_MAX } from '../../base/limits/requests.ts';
-import { SERIES_BYTES_MAX } from '../../base/limits/write.ts';
-import { NAME_LABEL, TEMPORALITY_LABEL, UNIT_LABEL } from '../../base/metric-names.ts';
+import { LABEL_BYTES_MAX } from '../../base/limits/write.ts';
+import {
+  MONOTONIC_LABEL,
+  NAME_LABEL,
+  TEMPORALITY_LABEL,
+  UNIT_LABEL,
+} from '../../base/metric-names.ts';
 import { utf8Length } from '../../catalog/api.ts';
 import { BYTES } from '../../codecs/protobuf/api.ts';
+import { isIdentifying } from '../../promql/api.ts';
 import type { Label } from '../common/metric-series.ts';
 import { byName, labelOf, repeatedField } from './attributes.ts';
 import type { Metric, MetricType } from './export-request.ts';
@@ -56,18 +63,20 @@ export function attributeLabels(attributes: readonly Buffer[]): readonly Label[]
 }
 
 /** The labels that all samples of a point share. Their order does not depend on the sender's. */
-export function pointLabels(metric: Metric, levels: Levels): readonly Label[] {
+export function pointLabels(metric: Metric, levels: Levels, monotonic = ''): readonly Label[] {
   const empty = Object.entries(levels).flatMap(([level, labels]) =>
     labels.flatMap((label) => (hasValue(label) ? [] : `${level}.${label.name}`)),
   );
   const own = [
     { name: EMPTY_LABEL, value: empty.length === 0 ? '' : JSON.stringify(empty.sort()) },
+    { name: MONOTONIC_LABEL, value: monotonic },
     { name: TEMPORALITY_LABEL, value: metric.temporality },
     { name: UNIT_LABEL, value: stringOf(limited(metric.unit, 'unit'), 'the unit') },
   ];
   const reserved = [
     NAME_LABEL,
     EMPTY_LABEL,
+    MONOTONIC_LABEL,
     TEMPORALITY_LABEL,
     UNIT_LABEL,
     BOUND_LABELS[metric.type],
@@ -76,11 +85,14 @@ export function pointLabels(metric: Metric, levels: Levels): readonly Label[] {
   let prefixBytes = 0;
   for (const level of ['point', 'scope', 'resource'] as const) {
     for (let { name, value } of levels[level].filter(hasValue)) {
+      // PromQL makes different labels of these two, even if their values are equal.
+      if (level === 'resource' && isIdentifying(name) && values.has(name))
+        name = `${level}.${name}`;
       while (reserved.includes(name) || (values.get(name) ?? value) !== value) {
         name = `${level}.${name}`;
         // This bounds the work for a list that repeats one name many times.
         prefixBytes += level.length;
-        if (prefixBytes > SERIES_BYTES_MAX) throw tooLarge(levels[level]);
+        if (prefixBytes > LABEL_BYTES_MAX) throw tooLarge(levels[level]);
       }
       values.set(name, value);
     }
@@ -100,7 +112,7 @@ function hasValue({ value }: Label): boolean {
 
 /** Checks that the labels fit a series. */
 export function checkSize(labels: readonly Label[]): readonly Label[] {
-  if (labels.reduce((sum, label) => sum + bytesOf(label), 0) > SERIES_BYTES_MAX)
+  if (labels.reduce((sum, label) => sum + bytesOf(label), 0) > LABEL_BYTES_MAX)
     throw tooLarge(labels);
   return labels;
 }
@@ -108,7 +120,7 @@ export function checkSize(labels: readonly Label[]): readonly Label[] {
 function tooLarge(labels: readonly Label[]): PointError {
   const { name } = labels.reduce((a, b) => (bytesOf(b) > bytesOf(a) ? b : a));
   return new PointError(
-    `the attributes take more than ${SERIES_BYTES_MAX} bytes; ` +
+    `the attributes take more than ${LABEL_BYTES_MAX} bytes; ` +
       `the largest is '${name.slice(0, NAME_QUOTED_CHARS_MAX)}'`,
   );
 }

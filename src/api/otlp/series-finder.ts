@@ -6,11 +6,14 @@
  *
  * Each part follows its length, so that no two series have the same key.
  */
+
 import { copyBytes, dataViewOf } from '../../base/byte-ranges.ts';
 import { BytesCache, ENTRY_BYTES_MAX } from '../../base/bytes-cache.ts';
-import { MEASURE_NAME_BYTES_MAX, SERIES_BYTES_MAX } from '../../base/limits/write.ts';
+import { LABEL_BYTES_MAX, MEASURE_NAME_BYTES_MAX } from '../../base/limits/write.ts';
+import { metricDescriptions, TableSchema } from '../../catalog/api.ts';
 import { seriesCaches } from '../../host/series-cache-limits.ts';
 import { chargeSeries, type Series } from '../../ingest/api.ts';
+import { isFirstMonotonic } from '../../promql/api.ts';
 import { type Label, metricSeries } from '../common/metric-series.ts';
 import type { DataPoint, Sample } from './data-point.ts';
 import type { Metric, Scope } from './export-request.ts';
@@ -76,8 +79,14 @@ export class SeriesFinder {
   /** The metric with which the key begins, and the length of that part. */
   #metric: Metric | undefined;
   #metricBytes = 0;
+  /** Its value of MONOTONIC_LABEL. */
+  #monotonic = '';
+  readonly #schema: TableSchema;
+  /** Whether the first cumulative sum of each name was monotonic. */
+  readonly #usual = new Map<string, boolean>();
 
-  constructor(cache: SeriesCache) {
+  constructor(cache: SeriesCache, schema = TableSchema.empty) {
+    this.#schema = schema;
     this.#cache = cache;
   }
 
@@ -100,11 +109,15 @@ export class SeriesFinder {
   }
 
   #labelsOf(metric: Metric, point: DataPoint): readonly Label[] {
-    return pointLabels(metric, {
-      point: attributeLabels(point.messages(point.attributesTag)),
-      scope: this.#scopeLabels(metric.scope.message),
-      resource: this.#resourceLabels(metric.scope.resource),
-    });
+    return pointLabels(
+      metric,
+      {
+        point: attributeLabels(point.messages(point.attributesTag)),
+        scope: this.#scopeLabels(metric.scope.message),
+        resource: this.#resourceLabels(metric.scope.resource),
+      },
+      this.#monotonic,
+    );
   }
 
   #keyOf(metric: Metric, { view, fields, tags, starts, ends, attributesTag }: DataPoint): Key {
@@ -123,10 +136,23 @@ export class SeriesFinder {
     key.addNumber(scope);
     key.addAscii(metric.type);
     key.addAscii(metric.temporality);
+    this.#monotonic = this.#isUnusual(metric) ? `${metric.isMonotonic}` : '';
+    key.addAscii(this.#monotonic);
     key.addBytes(metric.name);
     key.addBytes(metric.unit);
     this.#metric = metric;
     this.#metricBytes = key.length;
+  }
+
+  #isUnusual({ type, temporality, name: bytes, isMonotonic }: Metric): boolean {
+    if (type !== 'sum' || temporality !== 'cumulative') return false;
+    const name = bytes.toString('utf8', 0, MEASURE_NAME_BYTES_MAX);
+    if (!this.#usual.has(name))
+      this.#usual.set(
+        name,
+        isFirstMonotonic(metricDescriptions(this.#schema).get(name) ?? []) ?? isMonotonic,
+      );
+    return this.#usual.get(name) !== isMonotonic;
   }
 
   #numberOf({ resource, message }: Scope): number {
@@ -151,7 +177,7 @@ function seriesOf(metric: Metric, { suffix, bound }: Sample, labels: readonly La
   const own = name === undefined || bound === undefined ? [] : [{ name, value: String(bound) }];
   const series = metricSeries(stringOf(metric.name, 'the name') + suffix, [...own, ...labels]);
   if (typeof series === 'string') throw new PointError(series);
-  if (series.bytes > SERIES_BYTES_MAX) checkSize(series.dimensions());
+  if (series.bytes > LABEL_BYTES_MAX) checkSize(series.dimensions());
   return series;
 }
 

@@ -44,6 +44,8 @@ export class SeriesStarts {
       unit: `${metric.unit}`,
       help,
       isOtlp: true,
+      ...(typeOf(metric) === 'sum' &&
+        metric.temporality === 'cumulative' && { isCumulative: true as const }),
     } as const;
     this.#extras.describe([`${metric.name}`, description]);
   }

@@ -4,23 +4,22 @@
  *   POST /api/v1/write?db=database[/table]     remote write 1.0 and 2.0
  *   POST /api/v1/read?db=database[/table]      remote read
  *   POST /api/v1/prom/write, /api/v1/prom/read
+ *   POST /prometheus/database[/table]/api/v1/write, …/read
  *
  * All bodies are protobuf, compressed by Snappy.
  */
 
 import { BytesCache } from '../../base/bytes-cache.ts';
-import { validation } from '../../base/errors.ts';
 import { REMOTE_WRITE_BODY_BYTES_MAX } from '../../base/limits/requests.ts';
 import { seriesCaches } from '../../host/series-cache-limits.ts';
 import { freeChunk } from '../../http/body-buffers.ts';
 import type { HttpPage, RequestHead } from '../../http/buffered-route.ts';
 import { chargeSeries, type Series } from '../../ingest/api.ts';
-import { destinationOf } from '../common/destination.ts';
 import { SAMPLE_RULES } from '../common/metric-series.ts';
 import type { ProtocolEndpoint, Refusal, RequestDeps } from '../common/protocol-endpoint.ts';
 import { requireTable, writeBody } from '../common/write-body.ts';
 import { WriteReport } from '../common/write-report.ts';
-import { TABLE_DEFAULT } from './read-metrics.ts';
+import { LOCATIONS, remoteTable } from './locations.ts';
 import { readSamples } from './remote-read.ts';
 import { asVersion1, beginsAsVersion2 } from './remote-write-2.ts';
 import { RemoteWriteReader } from './remote-write-reader.ts';
@@ -39,30 +38,32 @@ export function prometheusEndpoints(): readonly ProtocolEndpoint[] {
     refusesHead,
     failure: textPage,
   } as const;
-  return ['/api/v1', '/api/v1/prom'].flatMap((path): readonly ProtocolEndpoint[] => [
+  return ['/api/v1', '/api/v1/prom', ...LOCATIONS].flatMap((path): readonly ProtocolEndpoint[] => [
     {
       ...common,
       protocol: 'remote_write',
       path: `${path}/write`,
-      write: (body, head, deps) => write(body, head, { parts: deps, known }),
+      write: (body, head, deps) => write(body, head, deps, { path, known }),
       success: writtenPage,
+      failure: (refusal, report) => ({ ...(report && writtenPage(report)), ...textPage(refusal) }),
     },
-    { ...common, protocol: 'remote_read', path: `${path}/read`, write: readSamples },
+    {
+      ...common,
+      protocol: 'remote_read',
+      path: `${path}/read`,
+      write: (body, head, deps) => readSamples(body, remoteTable(path, head, deps.catalog), deps),
+    },
   ]);
 }
 
 async function write(
   body: Uint8Array,
   head: RequestHead,
-  {
-    parts: deps,
-    known,
-  }: { readonly parts: RequestDeps; readonly known: BytesCache<Series | string> },
+  deps: RequestDeps,
+  { path, known }: { readonly path: string; readonly known: BytesCache<Series | string> },
 ): Promise<WriteReport> {
-  const location = head.query.get('db');
-  if (location === null) throw validation('The database is missing: db=database[/table].');
-  const destination = destinationOf(location, head.query);
-  const { database, table = TABLE_DEFAULT, creates } = destination;
+  const destination = remoteTable(path, head, deps.catalog);
+  const { database, table, creates } = destination;
   requireTable(deps.caller, { database, table });
   await deps.tables.needDatabase(destination, deps.caller);
   const sent = await decompressSnappyInSlices(body, REMOTE_WRITE_BODY_BYTES_MAX);
@@ -82,6 +83,7 @@ async function write(
     report.stored--;
     report.skipped++;
   });
+  if (report.failed > 0) deps.names.recountIfFull({ database, table }, deps.caller);
   return report;
 }
 

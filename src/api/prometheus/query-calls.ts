@@ -2,6 +2,7 @@
 import { validation } from '../../base/errors.ts';
 import { metricDescriptions, type TableSchema } from '../../catalog/api.ts';
 import {
+  cardinalityRequest,
   checkRange,
   type Listing,
   type MetricsRequest,
@@ -35,6 +36,9 @@ const BUILD = {
   goVersion: '',
 };
 
+/** Thanos has this parameter too. */
+const RESOLUTION = 'max_source_resolution';
+
 export const API_CALLS: Readonly<Record<string, ApiCall>> = {
   query({ parameters, nowMs }) {
     const timeMs = parameters.timeMs('time', Math.floor(nowMs));
@@ -55,6 +59,10 @@ export const API_CALLS: Readonly<Record<string, ApiCall>> = {
     listing(parameters, { kind: 'values', label: unescaped(label) }),
   metadata,
   'status/buildinfo': () => ({ data: BUILD }),
+  'status/tsdb': ({ parameters, nowMs }) => ({
+    ...cardinalityRequest(Math.floor(nowMs)),
+    limit: parameters.limit(),
+  }),
   rules: () => ({ data: { groups: [] } }),
   alerts: () => ({ data: { alerts: [] } }),
   query_exemplars: () => ({ data: [] }),
@@ -63,7 +71,9 @@ export const API_CALLS: Readonly<Record<string, ApiCall>> = {
 function query(parameters: Parameters, steps: Steps) {
   const lookbackMs = Math.max(0, parameters.durationMs('lookback_delta', 0)) || undefined;
   const request = parameters.read('query', (text) => queryRequest(text, steps, lookbackMs));
-  return { ...request, limit: parameters.limit() };
+  const isAutomatic = parameters.text(RESOLUTION) === 'auto';
+  const binMsMax = isAutomatic ? Infinity : parameters.durationMs(RESOLUTION, Infinity);
+  return { ...request, binMsMax, limit: parameters.limit() };
 }
 
 function listing(parameters: Parameters, output: Listing) {

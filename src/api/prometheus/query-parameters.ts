@@ -2,7 +2,13 @@
 import { validation } from '../../base/errors.ts';
 import { PROMQL_LENGTH_MAX } from '../../base/limits/promql.ts';
 import type { RequestHead } from '../../http/buffered-route.ts';
-import { parseDuration, parseNumber, parseSelector, type Selection } from '../../promql/api.ts';
+import {
+  type Matcher,
+  parseDuration,
+  parseNumber,
+  parseSelector,
+  type Selection,
+} from '../../promql/api.ts';
 
 const RFC_3339 = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[-+]\d\d:\d\d)$/;
 /** Clients send the first and the last time that Prometheus knows to mean "all time". */
@@ -44,6 +50,20 @@ export class Parameters {
   /** Undefined if there is no limit. */
   limit(name = 'limit'): number | undefined {
     return this.read(name, parseLimit, 0) || undefined;
+  }
+
+  /** Returns what VictoriaMetrics's parameters add to every selector. */
+  extraMatchers(): readonly Matcher[] {
+    const [filter, another] = ['extra_filters[]', 'extra_filters'].flatMap((name) =>
+      this.#all.getAll(name),
+    );
+    if (another !== undefined) throw validation('only one extra_filters[] is supported');
+    const labels = this.#all.getAll('extra_label').map((text): Matcher => {
+      const [, name, value] = /^([^=]+)=(.*)$/s.exec(text) ?? [];
+      if (name === undefined) throw validation('invalid parameter "extra_label": write name=value');
+      return { name, match: '=', value: value! };
+    });
+    return filter === undefined ? labels : [...labels, ...parseSelector(filter)];
   }
 
   /** Returns one selection without matchers if there is no `match[]`. */

@@ -1,5 +1,7 @@
 /** Serves Prometheus's HTTP API below `/prometheus/DATABASE[/TABLE]/api/v1/`. */
-import { ServiceError, validation } from '../../base/errors.ts';
+import { promisify } from 'node:util';
+import { gzip } from 'node:zlib';
+import { ServiceError } from '../../base/errors.ts';
 import { PROMQL_LENGTH_MAX } from '../../base/limits/promql.ts';
 import { QUERY_DURATION_MS_MAX } from '../../base/limits/query.ts';
 import type { BufferedRoute, HttpPage, RequestHead } from '../../http/buffered-route.ts';
@@ -10,10 +12,11 @@ import {
   refusalOf,
   withRetryAfter,
 } from '../common/protocol-endpoint.ts';
-import { TABLE_DEFAULT as OTLP_TABLE } from '../otlp/endpoints.ts';
+import { checkTenant } from '../common/tenants.ts';
+import { LOCATIONS, segmentsOf, tableAt } from './locations.ts';
 import { API_CALLS, type ApiCall } from './query-calls.ts';
 import { Parameters } from './query-parameters.ts';
-import { type Reader, readMetrics, requireReadable, TABLE_DEFAULT } from './read-metrics.ts';
+import { type Reader, readMetrics, requireReadable } from './read-metrics.ts';
 
 const ERROR_TYPES: Readonly<Record<number, string>> = {
   400: 'bad_data',
@@ -29,18 +32,26 @@ const MISPLACED = {
   message: "Prometheus's API is below /prometheus/DATABASE or /prometheus/DATABASE/TABLE.",
 };
 
+const UNKNOWN = { status: 404, message: "This call of Prometheus's API is not supported." };
+/** Smaller responses fit into a few packets. */
+const GZIP_BYTES_MIN = 4096;
+
 export function promqlRoutes(context: EndpointContext): readonly BufferedRoute[] {
-  const misplaced = () => errorPage(MISPLACED);
-  return Object.entries(API_CALLS).flatMap(([name, call]) =>
-    (['GET', 'POST'] as const).flatMap((method) => [
-      ...['{database}', '{database}/{table}'].map((location) =>
-        routeOf({ method, path: `/prometheus/${location}/api/v1/${name}` }, call, context),
+  return (['GET', 'POST'] as const).flatMap((method) => {
+    const refusing = (path: string, refusal: Refusal): BufferedRoute => {
+      return { method, path, admit: () => errorPage(refusal), handle: () => errorPage(refusal) };
+    };
+    const known = Object.entries(API_CALLS).flatMap(([name, call]) => [
+      ...LOCATIONS.map((location) =>
+        routeOf({ method, path: `${location}/${name}` }, call, context),
       ),
-      ...['', '/prometheus'].map((prefix) => {
-        return { method, path: `${prefix}/api/v1/${name}`, admit: misplaced, handle: misplaced };
-      }),
-    ]),
-  );
+      ...['', '/prometheus'].map((prefix) => refusing(`${prefix}/api/v1/${name}`, MISPLACED)),
+    ]);
+    const others = LOCATIONS.flatMap((location) =>
+      [1, 2, 3].map((segments) => refusing(location + '/{any}'.repeat(segments), UNKNOWN)),
+    );
+    return [...known, ...others];
+  });
 }
 
 function routeOf(
@@ -65,10 +76,14 @@ function routeOf(
       const account = context.forAccount(caller.accountId);
       if (account === undefined) throw new ServiceError('ServiceUnavailableException', 'not ready');
       const segments = segmentsOf(route.path, head);
+      checkTenant(head, segments.get('{database}')!);
       try {
-        return counted(
-          await answer(call, segments, new Parameters(body, head), { ...account, caller, signal }),
-        );
+        const page = await answer(call, segments, new Parameters(body, head), {
+          ...account,
+          caller,
+          signal,
+        });
+        return counted(await compressed(page, head));
       } catch (error) {
         account.tables.logDenied(error, caller, 'Query');
         throw error;
@@ -78,14 +93,17 @@ function routeOf(
   };
 }
 
-/** Returns the segments of a request's path by those of its route. */
-function segmentsOf(pattern: string, { url = '' }: RequestHead): ReadonlyMap<string, string> {
-  const segments = url.split('?')[0]!.split('/');
-  try {
-    return new Map(pattern.split('/').map((name, at) => [name, decodeURIComponent(segments[at]!)]));
-  } catch {
-    throw validation('The path has an invalid percent-encoding.');
-  }
+async function compressed(page: HttpPage, { headers }: RequestHead): Promise<HttpPage> {
+  const isAccepted = /\bgzip\b(?!\s*;\s*q=0(?![.\d]*[1-9]))/i.test(
+    headers['accept-encoding'] ?? '',
+  );
+  if (!isAccepted || page.body.length < GZIP_BYTES_MIN) return page;
+  const body = await promisify(gzip)(page.body, { level: 1, chunkSize: 128 * 1024 });
+  return {
+    ...page,
+    body,
+    headers: { ...page.headers, 'Content-Encoding': 'gzip', Vary: 'Accept-Encoding' },
+  };
 }
 
 async function answer(
@@ -95,11 +113,7 @@ async function answer(
   reader: Reader,
 ): Promise<HttpPage> {
   const { catalog, clock } = reader;
-  const database = segments.get('{database}')!;
-  const usual = [TABLE_DEFAULT, OTLP_TABLE].find((name) =>
-    catalog.findTable({ database, table: name }),
-  );
-  const table = { database, table: segments.get('{table}') ?? usual ?? TABLE_DEFAULT };
+  const table = tableAt(segments, catalog);
   requireReadable(table, reader);
   const schema = catalog.findTable(table)?.schema;
   const label = segments.get('{name}') ?? '';
@@ -108,11 +122,18 @@ async function answer(
   const timeoutMs = Math.max(0, parameters.durationMs('timeout', Infinity));
   const timeout = timeoutMs < QUERY_DURATION_MS_MAX ? AbortSignal.timeout(timeoutMs) : undefined;
   const signal = timeout ? AbortSignal.any([timeout, reader.signal()]) : reader.signal();
+  const extra = parameters.extraMatchers();
+  const selections = request.selections.map((each) => ({
+    ...each,
+    matchers: [...each.matchers, ...extra],
+  }));
+  const own = {
+    ...reader,
+    signal: () => signal,
+    ...(timeout && { queueMsMax: QUERY_DURATION_MS_MAX }),
+  };
   try {
-    return jsonPage(
-      200,
-      await readMetrics({ ...request, table }, { ...reader, signal: () => signal }),
-    );
+    return jsonPage(200, await readMetrics({ ...request, selections, table }, own));
   } catch (error) {
     if (timeout?.aborted)
       return errorPage(

@@ -1,23 +1,21 @@
 /** Remote read returns the samples of a table under their stored names, with staleness markers. */
+
 import { validation } from '../../base/errors.ts';
 import { REMOTE_READ_BODY_BYTES_MAX } from '../../base/limits/requests.ts';
-import type { HttpPage, RequestHead } from '../../http/buffered-route.ts';
+import type { TableName } from '../../catalog/api.ts';
+import type { HttpPage } from '../../http/buffered-route.ts';
 import { valueTest } from '../../promql/api.ts';
-import { destinationOf } from '../common/destination.ts';
 import type { RequestDeps } from '../common/protocol-endpoint.ts';
 import { readQueries } from './read-messages.ts';
-import { readMetrics, requireReadable, TABLE_DEFAULT } from './read-metrics.ts';
+import { readMetrics, requireReadable } from './read-metrics.ts';
 import { decompressSnappy } from './snappy.ts';
 
 export async function readSamples(
   body: Uint8Array,
-  { query }: RequestHead,
+  name: TableName,
   deps: RequestDeps,
 ): Promise<HttpPage> {
-  const db = query.get('db');
-  if (db === null) throw validation('The database is missing: db=database[/table].');
-  const { database, table: name = TABLE_DEFAULT } = destinationOf(db, query);
-  const table = { database, table: name };
+  const table = { database: name.database, table: name.table };
   requireReadable(table, deps);
   const selections = readQueries(decompressSnappy(body, REMOTE_READ_BODY_BYTES_MAX));
   try {

@@ -89,7 +89,6 @@ describe('a remote write request', () => {
 
   test.each([
     ['without a name', one({ job: 'x' }), 'no metric name'],
-    ['with a reserved name', one({ __name__: 'measure_value', a: 'x' }), 'The name is reserved'],
     ['of a time beyond 64 bits', one({ __name__: 'm' }, 1, 2n ** 62n), 'outside the range'],
   ])('reports a series %s, and takes the others', (_, series, fault) => {
     const { records, report } = readAll(requestOf([series, one({ __name__: 'ok' })]));

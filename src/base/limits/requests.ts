@@ -21,9 +21,9 @@ export const REQUEST_DISCARD_BYTES_MAX = 16 * 1024 * 1024;
 export const BODY_BUFFERS_BYTES_MAX = 16 * 1024 * 1024;
 /**
  * Headers of a request. Signed headers of the SDKs take about 1 KB, and session tokens up to 4 KB
- * more. @public
+ * more. The URL counts too, in which Grafana sends long selectors. @public
  */
-export const REQUEST_HEADER_BYTES_MAX = 16 * 1024;
+export const REQUEST_HEADER_BYTES_MAX = 96 * 1024;
 /** Levels of arrays and objects in a request's JSON. No operation needs more than 5. @public */
 export const JSON_DEPTH_MAX = 32;
 /**

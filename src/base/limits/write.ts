@@ -21,8 +21,14 @@ export const MEASURE_NAME_BYTES_MAX = 256;
 export const MEASURE_VALUE_BYTES_MAX = 2048;
 /** Names and values of all dimensions of one series together, in UTF-8. @public */
 export const SERIES_BYTES_MAX = 2048;
+/** The same outside the Timestream API, where a pod may have many long labels. @public */
+export const LABEL_BYTES_MAX = 12 * 1024;
 /** Distinct measure names of one table. @public */
 export const MEASURE_NAMES_PER_TABLE_MAX = 8192;
+/** Further metric names that a table can have if they have no rows. @public */
+export const UNUSED_METRICS_MAX = 57_344;
+/** Further label names that a table can have if they have no rows. @public */
+export const UNUSED_LABELS_MAX = 14_336;
 /** MeasureValues of one record. @public */
 export const MEASURES_PER_RECORD_MAX = 256;
 /** Distinct names of values over all multi-measure records of one table. @public */

@@ -17,8 +17,8 @@ import {
 } from '../../base/limits/batch-load.ts';
 import {
   ATTRIBUTES_PER_TABLE_MAX,
+  LABEL_BYTES_MAX,
   ROW_BYTES_MAX,
-  SERIES_BYTES_MAX,
 } from '../../base/limits/write.ts';
 import type { BuiltRecord } from './built-record.ts';
 import {
@@ -167,7 +167,7 @@ export class ColumnWriter {
 
   #rowError({ bytes }: EncodedSeries): string | undefined {
     if (bytes === undefined) {
-      return `The dimensions and the measure name take more than ${SERIES_BYTES_MAX} bytes.`;
+      return `The dimensions and the measure name take more than ${LABEL_BYTES_MAX} bytes.`;
     }
     if (this.#width > ATTRIBUTES_PER_TABLE_MAX) {
       return `A multi-measure record can have at most ${ATTRIBUTES_PER_TABLE_MAX} measure values.`;

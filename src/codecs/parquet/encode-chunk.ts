@@ -37,7 +37,6 @@ const ROWS_PER_SAMPLE = 65_536;
 /** Doubles take a tenth more space at level 3, and hardly less at higher levels than this. */
 const DOUBLES_LEVEL = 5;
 const LEVEL = 3;
-const SIGN_BIT = 1 << 31;
 
 /** Holds one page before compression. */
 const scratch = new ByteWriter();
@@ -73,7 +72,6 @@ interface Candidate {
   readonly pack: (out: ByteWriter, page: PageRows) => readonly number[] | undefined;
 }
 
-/** A negative zero is stored as a positive one, as in the chunks that DuckDB writes for objects. */
 export function encodeChunk(column: NumberColumn, compress: Compress): EncodedChunk {
   const { type, hasValue } = column;
   const { values, pages } = presentValues(column);
@@ -97,11 +95,10 @@ export function encodeChunk(column: NumberColumn, compress: Compress): EncodedCh
   return { bytes, metadata, distinct: dictionary?.entries };
 }
 
-/** Returns the values that are not NULL, which are the cells themselves if none has to change. */
-function presentValues({ type, hasValue, cells }: NumberColumn) {
-  const isUnchanged = !hasValue.includes(0) && !(type === 'DOUBLE' && cells.includes(SIGN_BIT));
+/** Returns the values that are not NULL, which are the cells themselves if there is none. */
+function presentValues({ hasValue, cells }: NumberColumn) {
+  const isUnchanged = !hasValue.includes(0);
   const values = isUnchanged ? cells : new Int32Array(cells.length);
-  const signedZero = type === 'DOUBLE' ? SIGN_BIT : 0;
   const pages: PageRows[] = [];
   let count = 0;
   for (let first = 0; first < hasValue.length; first += PAGE_ROWS) {
@@ -111,10 +108,8 @@ function presentValues({ type, hasValue, cells }: NumberColumn) {
     else {
       for (let row = first; row < end; row++) {
         if (hasValue[row] === 0) continue;
-        const low = cells[row * 2]!;
-        const high = cells[row * 2 + 1]!;
-        values[count * 2] = low;
-        values[count * 2 + 1] = low === 0 && high === signedZero ? 0 : high;
+        values[count * 2] = cells[row * 2]!;
+        values[count * 2 + 1] = cells[row * 2 + 1]!;
         count++;
       }
     }

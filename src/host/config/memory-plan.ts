@@ -60,6 +60,11 @@ export function dividedBytes(
   return Math.max(processBytesMax - fixedBytes, processBytesMax * DIVIDED_MEMORY_SHARE_MIN);
 }
 
+/** The memory limit at which the memory store has this size by default. */
+export function memoryLimitFor(storeBytes: number): number {
+  return SERVER_MEMORY_BYTES + SEAL_ENGINE_BYTES_MIN + 2 * storeBytes;
+}
+
 /** Memory of the DuckDB instance that seals tiles, which queries do not use. */
 export function sealMemoryBytes(dividedBytesMax: number, queryBytesMax: number): number {
   const preferred = Math.max(SEAL_MEMORY_BYTES_MIN, Math.floor(queryBytesMax / 4));

@@ -13,7 +13,7 @@ import { BytesCache } from '../../base/bytes-cache.ts';
 import { CacheBudget } from '../../base/cache-budget.ts';
 import { parseDouble, readShortDouble } from '../../base/double-text.ts';
 import { parseInt64 } from '../../base/int64.ts';
-import { SERIES_BYTES_MAX } from '../../base/limits/write.ts';
+import { LABEL_BYTES_MAX } from '../../base/limits/write.ts';
 import type { ColumnBatch, EncodedSeries } from '../../codecs/columns/api.ts';
 import { CsvReader } from '../../codecs/csv/api.ts';
 import { type CsvLayout, plainCell } from '../detect/csv-layout.ts';
@@ -113,7 +113,7 @@ export class BlockParser {
     new CacheBudget(SERIES_CACHE_BYTES),
     ({ bytes }, account) => account.charge(SERIES_OBJECT_BYTES + (bytes?.buffer.byteLength ?? 0)),
   );
-  readonly #key = new Uint8Array(2 * SERIES_BYTES_MAX);
+  readonly #key = new Uint8Array(2 * LABEL_BYTES_MAX);
   readonly #keyView = new DataView(this.#key.buffer);
 
   constructor(format: BlockFormat) {

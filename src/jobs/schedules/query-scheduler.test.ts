@@ -56,7 +56,11 @@ function scheduler(
     random: seededRandom(1),
     queries: { query } as unknown as QueryService,
     ingest: {} as never,
-    viewObjects: { write: () => Promise.resolve(), retire: () => {} },
+    viewObjects: {
+      write: () => Promise.resolve(),
+      writeSeries: () => Promise.resolve(),
+      retire: () => {},
+    },
     creatorOf: () => OWNER,
     reports: { put: () => Promise.resolve() },
     logger: NO_LOG,

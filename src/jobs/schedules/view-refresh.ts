@@ -22,15 +22,10 @@ import {
   sealedSpans,
 } from '../../catalog/api.ts';
 import type { Clock } from '../../host/clock.ts';
-import {
-  inRange,
-  qualifiedName,
-  type ResultRow,
-  type ViewObjects,
-} from '../../query/execute/api.ts';
+import { inRange, qualifiedName, type ViewObjects } from '../../query/execute/api.ts';
 import type { TileObject } from '../../tiles/api.ts';
 import { pagesOf } from '../server-step.ts';
-import { callerOf, type ViewRowsDeps, viewRows } from './view-rows.ts';
+import { callerOf, downsampledSeries, type ViewRowsDeps, viewRows } from './view-rows.ts';
 
 export interface ViewRefreshDeps extends ViewRowsDeps {
   readonly viewObjects: ViewObjects;
@@ -50,8 +45,7 @@ export async function refreshView(
   const claim = await claimBins(id, deps, wanted);
   if (claim === undefined) return 0;
   const { view, started, epochs } = claim;
-  const batches = viewRows(deps, view, started.bins, signal);
-  const { objects, hasNonFinite } = await written(view, batches, deps);
+  const { objects, hasNonFinite } = await written(view, started.bins, signal, deps);
   const refresh = hasNonFinite ? { ...started, hasNonFinite } : started;
   const serverStep = { table: id, replacement: { refresh, objects, epochs } };
   const sql = `DELETE FROM ${qualifiedName(view)} WHERE ${inRange('time', started.bins)}`;
@@ -115,14 +109,21 @@ function nextBins(
 
 async function written(
   view: MaterializedView,
-  batches: AsyncIterable<readonly ResultRow[]>,
-  { viewObjects }: ViewRefreshDeps,
+  bins: MsRange,
+  signal: AbortSignal,
+  deps: ViewRefreshDeps,
 ): Promise<{ readonly objects: readonly TileObject[]; readonly hasNonFinite: true | undefined }> {
+  const { viewObjects } = deps;
   const objects: TileObject[] = [];
   let hasNonFinite: true | undefined;
   const isNonFinite = (value: unknown) => typeof value === 'number' && !Number.isFinite(value);
   try {
-    for await (const rows of batches) {
+    if (view.materialization.isDownsampled) {
+      for await (const series of downsampledSeries(deps, view, bins, signal))
+        await viewObjects.writeSeries(view, series, (added) => objects.push(...added));
+      return { objects, hasNonFinite };
+    }
+    for await (const rows of viewRows(deps, view, bins, signal)) {
       if (rows.some((row) => row.some(isNonFinite))) hasNonFinite = true;
       await viewObjects.write(view, rows, (added) => objects.push(...added));
     }

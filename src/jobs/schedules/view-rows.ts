@@ -1,10 +1,22 @@
 /** Reads bins of a materialized view as a query sees them, in order to write them as files. */
+import { deserialize } from 'node:v8';
+import { sumOf } from '../../base/arithmetic.ts';
+import { assertDefined } from '../../base/assert.ts';
 import type { Caller, CreatorOf } from '../../base/caller.ts';
+import type { DownsampledSeries } from '../../base/downsampling.ts';
+import { REFRESH_ROWS_MAX } from '../../base/limits/views.ts';
 import type { MsRange } from '../../base/ms-ranges.ts';
 import { quotedName } from '../../base/sql-quotes.ts';
-import type { Catalog, TableEntry } from '../../catalog/api.ts';
+import {
+  binCount,
+  type Catalog,
+  type MaterializedView,
+  sealedSpans,
+  type TableEntry,
+} from '../../catalog/api.ts';
 import {
   inRange,
+  metricsResponse,
   type QueryService,
   qualifiedName,
   type ResultRow,
@@ -39,6 +51,30 @@ export async function* viewRows(
     rows = [];
   }
   if (rows.length > 0) yield rows;
+}
+
+/** The same for a downsampled view. Long objects are read in slices of time, which bounds memory. */
+export async function* downsampledSeries(
+  deps: ViewRowsDeps,
+  view: MaterializedView,
+  bins: MsRange,
+  signal: AbortSignal,
+): AsyncGenerator<readonly DownsampledSeries[]> {
+  const { source, binMs } = view.materialization;
+  const { database, name: table } = assertDefined(deps.catalog.tableById(source), 'the source');
+  const rows = sumOf(sealedSpans(deps.catalog.state, source, bins), (span) => span.rows);
+  const slices = Math.max(1, Math.round(rows / REFRESH_ROWS_MAX));
+  const sliceMs = binMs * Math.ceil(binCount(bins, view.materialization) / slices);
+  const sender = { caller: callerOf(deps, view), signal: () => signal };
+  for (let [fromMs] = bins; fromMs < bins[1]; fromMs += sliceMs) {
+    const selections = [{ matchers: [], fromMs, toMs: Math.min(bins[1], fromMs + sliceMs) - 1 }];
+    const request = {
+      table: { database, table },
+      selections,
+      output: { kind: 'downsample', binMs },
+    } as const;
+    yield deserialize(await metricsResponse(deps.queries, request, sender));
+  }
 }
 
 /** Returns the identity with which the server runs the statements of a view. */

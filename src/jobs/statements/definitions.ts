@@ -165,10 +165,12 @@ export class Definitions {
       throw validation('partition_key_required needs a table with a partition_key.');
     }
     const hasRetention = properties.totalHours ?? properties.memoryHours ?? properties.magneticDays;
-    const { isAppendOnly, futureHours } = properties;
+    const { isAppendOnly, futureHours, seriesPerMetric, seriesPerJob } = properties;
     const traits = {
       ...(isAppendOnly !== undefined && { isAppendOnly }),
       ...(futureHours !== undefined && { futureHours }),
+      ...(seriesPerMetric !== undefined && { seriesPerMetric }),
+      ...(seriesPerJob !== undefined && { seriesPerJob }),
     };
     return this.#account.updateTable({
       ...name,

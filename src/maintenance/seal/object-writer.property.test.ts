@@ -141,10 +141,9 @@ function valuesIn(view: VectorView, from = 0, until = view.rows): Value[] {
   );
 }
 
-/** Objects do not keep the sign of a zero. */
 function expectSame(found: readonly unknown[], written: readonly Value[], what: string): void {
   expect(found.length, what).toBe(written.length);
-  const row = written.findIndex((value, at) => !Object.is(found[at], value === 0 ? 0 : value));
+  const row = written.findIndex((value, at) => !Object.is(found[at], value));
   expect(row, `${what} has ${found[row]} instead of ${written[row]}`).toBe(-1);
 }
 

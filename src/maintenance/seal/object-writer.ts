@@ -160,7 +160,10 @@ export class ObjectWriter {
   ): Promise<void> {
     const paged = piece.flatMap((gathered) => this.#asPages(gathered, groups) ?? []);
     const others = piece.filter(({ column }) => paged.every((each) => each.column !== column));
-    if (others.length > 0) await this.#encodeInEngine(others, groups);
+    const signed = others.filter(hasNegativeZero);
+    const usual = others.filter((each) => !signed.includes(each));
+    if (usual.length > 0) await this.#encodeInEngine(usual, groups, false);
+    if (signed.length > 0) await this.#encodeInEngine(signed, groups, true);
     if (paged.length > 0) {
       this.#hasBarePages = true;
       await writePages(nodeDisk, { path: this.#newTemporaryPath(), columns: paged }, groups);
@@ -172,7 +175,8 @@ export class ObjectWriter {
   #asPages(gathered: GatheredColumn, groups: readonly StoredGroup[]): PagedColumn | undefined {
     const { column, buffer } = gathered;
     if (!canWritePages(column)) return undefined;
-    if (buffer.isNumeric) return this.#hasSmallPages ? gathered : undefined;
+    if (buffer.isNumeric)
+      return this.#hasSmallPages || hasNegativeZero(gathered) ? gathered : undefined;
     // The engine writes a small object in one piece, which need not be assembled.
     const isSmall = !this.#hasSmallPages && buffer.rows < this.#groupRows;
     if (isSmall || column.holds.kind === 'measure') return undefined;
@@ -186,6 +190,7 @@ export class ObjectWriter {
   async #encodeInEngine(
     piece: readonly GatheredColumn[],
     groups: readonly StoredGroup[],
+    hasNegativeZeros: boolean,
   ): Promise<void> {
     const { engine } = this.#context;
     const scan = engine.addScan(scanOf(piece));
@@ -193,7 +198,12 @@ export class ObjectWriter {
       const inPiece = new Set(piece.map(({ column }) => column));
       const layout = this.#layout.filter((column) => inPiece.has(column));
       const relation = `SELECT * FROM ${engine.tableOf(scan)}`;
-      const written = await this.#encode({ layout, relation, groupRows: this.#groupRows });
+      const written = await this.#encode({
+        layout,
+        relation,
+        groupRows: this.#groupRows,
+        hasNegativeZeros,
+      });
       const sizesOf = (all: readonly StoredGroup[]): string => all.map(({ rows }) => rows).join();
       assert(
         sizesOf(written) === sizesOf(groups),
@@ -276,6 +286,13 @@ function areIrregular({ cells, rows }: ColumnBuffer): boolean {
   for (let row = 2; row < rows; row += TIME_SAMPLE_STEP)
     if (((cells[2 * row]! - 2 * cells[2 * row - 2]! + cells[2 * row - 4]!) | 0) !== 0) changes++;
   return 2 * changes * TIME_SAMPLE_STEP > rows;
+}
+
+function hasNegativeZero({ column, buffer: { cells, hasValue, rows } }: GatheredColumn): boolean {
+  if (column.type !== 'DOUBLE') return false;
+  for (let row = 0; row < rows; row++)
+    if (cells[2 * row + 1] === 1 << 31 && cells[2 * row] === 0 && hasValue[row] === 1) return true;
+  return false;
 }
 
 /** Only strings can make a slice too large, so they come before any work that would be wasted. */

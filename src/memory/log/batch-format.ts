@@ -34,10 +34,11 @@
  * series carries its definition. The WAL adds a checksum to each entry. An entry that passes the
  * checksum but is inconsistent is rejected here with MalformedEntry.
  */
+
 import { Buffer } from 'node:buffer';
 import { assert } from '../../base/assert.ts';
 import type { GenerationId, TableId } from '../../base/brand.ts';
-import { LABELS_PER_TABLE_MAX } from '../../base/limits/write.ts';
+import { LABELS_PER_TABLE_MAX, UNUSED_LABELS_MAX } from '../../base/limits/write.ts';
 import { unpackColumn } from '../chunks/packed-column.ts';
 import { TextList } from './text-list.ts';
 
@@ -275,7 +276,10 @@ function checkSections(entry: EntrySections): void {
   }
   check(dimensions === counts.dimensions, 'dimensions');
   for (let i = 0; i < counts.dimensions; i++) {
-    check(isBelow(entry.dimensions[i * 2]!, LABELS_PER_TABLE_MAX), 'a dimension id out of range');
+    check(
+      isBelow(entry.dimensions[i * 2]!, LABELS_PER_TABLE_MAX + UNUSED_LABELS_MAX),
+      'a dimension id out of range',
+    );
     check(isBelow(entry.dimensions[i * 2 + 1]!, counts.texts), 'a dimension without a text');
   }
 }

@@ -1,4 +1,5 @@
 /** Evaluates calls of functions. */
+
 import { NAME_LABEL, TEMPORALITY_LABEL } from '../../base/metric-names.ts';
 import { EvaluationError } from '../errors.ts';
 import { DATE_FUNCTIONS, MATH_FUNCTIONS } from '../functions/instant-functions.ts';
@@ -9,6 +10,7 @@ import {
 } from '../functions/range-functions.ts';
 import { type Labels, labelsFrom, labelValue } from '../labels.ts';
 import type { Call, Expression, Selector, Subquery } from '../parse/ast.ts';
+import { OF_NATIVE_HISTOGRAMS } from '../parse/signatures.ts';
 import { ABSENT } from '../samples.ts';
 import type { Evaluation } from './evaluation.ts';
 import { estimate } from './histograms.ts';
@@ -21,6 +23,7 @@ import { rollUp } from './windows.ts';
 type Implementation = (call: Call, evaluation: Evaluation, sink: Sink) => Promise<void> | void;
 
 const SPECIAL = new Map<string, Implementation>([
+  ...OF_NATIVE_HISTOGRAMS.map((name) => [name, () => {}] as const),
   ['absent', absent],
   ['absent_over_time', absent],
   ['histogram_fraction', estimate],

@@ -1,7 +1,7 @@
 /**
  * The evaluation of expressions at one set of steps. Series are pushed from the selectors through
- * the operators, each with all its steps at once. `sum(rate(x[5m]))` thus holds one input series
- * and its sums, however many series it reads. A scalar is a series without labels or gaps.
+ * the operators, each with a value for all steps. `sum(rate(x[5m]))` thus holds its sums and the
+ * open windows, however many samples it reads. A scalar is a series without labels or gaps.
  */
 import { type Budget, SERIES_BYTES, SERIES_WORK } from '../budget.ts';
 import { EvaluationError } from '../errors.ts';
@@ -11,15 +11,28 @@ import type { Expression, Steps } from '../parse/ast.ts';
 import { ABSENT, type Samples } from '../samples.ts';
 import type { Annotations } from './annotations.ts';
 import { copySamples, type Identity, isEmpty, overlap, type Series, type Sink } from './series.ts';
-import { stepCount } from './steps.ts';
+import { type Selection, stepCount } from './steps.ts';
 
 export interface SampledSeries extends Identity {
   /** Replaces the samples by those of this series, including its staleness markers. */
   read(samples: Samples): void;
 }
 
-/** The series can be read until the promise of this function settles. */
-export type SeriesUser = (series: readonly SampledSeries[]) => Promise<void>;
+/** What is still needed of a series: its samples after `afterMs`, once all up to `dueMs` are there. */
+export interface Need {
+  readonly afterMs: number;
+  readonly dueMs: number;
+}
+
+export interface SeriesUser {
+  /**
+   * Receives the needed samples of a series, which are complete before `untilMs`. With infinity,
+   * the series has ended. Without this function, all samples are held until the end.
+   */
+  readonly advance?: (series: SampledSeries, samples: Samples, untilMs: number) => Promise<Need>;
+  /** Receives the series that have not ended yet. They can be read until the promise settles. */
+  finish(series: readonly SampledSeries[]): Promise<void>;
+}
 
 /** The state of an accumulator for some of a group's series. */
 export interface GroupState extends Identity {
@@ -33,7 +46,8 @@ export interface QueryContext {
   readonly lookbackMs: number;
   /** The aggregations whose series other processes have read. */
   readonly received?: ReadonlyMap<Expression, readonly GroupState[]>;
-  select(selector: number, use: SeriesUser): Promise<void>;
+  readonly selections: readonly Selection[];
+  select(selector: number, user: SeriesUser): Promise<void>;
   evaluate(node: Expression, evaluation: Evaluation, sink: Sink): Promise<void>;
 }
 

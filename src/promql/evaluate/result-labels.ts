@@ -1,5 +1,5 @@
 /** Finds the names of the labels that a result can have, without evaluating it. */
-import { NAME_LABEL, OTHER_LABELS } from '../../base/metric-names.ts';
+import { NAME_LABEL, OTHER_LABELS, TABLE_LABEL } from '../../base/metric-names.ts';
 import { SET_OPERATORS } from '../functions/operators.ts';
 import { NAME_KEEPING_FUNCTIONS } from '../functions/range-functions.ts';
 import { entriesOf } from '../labels.ts';
@@ -29,7 +29,10 @@ export function resultLabels(
   switch (node.kind) {
     case 'selector':
       // A matcher's label is a column before any series has it.
-      return [...ofSelector(node.matchers), ...node.matchers.map(({ name }) => name)];
+      return [
+        ...ofSelector(node.matchers),
+        ...node.matchers.flatMap(({ name }) => (name === TABLE_LABEL ? [] : name)),
+      ];
     case 'call':
       return ofCall(node, names);
     case 'aggregation':

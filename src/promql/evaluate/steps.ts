@@ -1,6 +1,9 @@
 /** Derives the times at which subqueries are evaluated, and those that selectors read. */
+
 import { validation } from '../../base/errors.ts';
 import { PROMQL_SUBQUERY_STEPS_MAX } from '../../base/limits/promql.ts';
+import { INSTANT, RAW_RANGE } from '../functions/downsampled-functions.ts';
+import type { Labels } from '../labels.ts';
 import type { Matcher } from '../matchers.ts';
 import {
   type Expression,
@@ -15,6 +18,26 @@ export interface Selection {
   readonly matchers: readonly Matcher[];
   readonly fromMs: number;
   readonly toMs: number;
+  /** Present in a query. */
+  readonly windows?: Windows;
+  /** The longest bin of the downsampled views that it reads, if there are any. */
+  readonly binMs?: number | undefined;
+  /** Present if it reads a view or a lookup table. */
+  readonly given?: readonly GivenSeries[];
+}
+
+export interface Windows {
+  /** The function that is applied to them, or INSTANT or RAW_RANGE. */
+  readonly name: string;
+  readonly ends: Steps;
+  readonly rangeMs: number;
+}
+
+/** Without times, it has one value for all time. */
+export interface GivenSeries {
+  readonly labels: Labels;
+  readonly times: readonly number[] | undefined;
+  readonly values: readonly number[];
 }
 
 export function stepCount({ startMs, endMs, stepMs }: Steps): number {
@@ -46,13 +69,17 @@ export function selectionsOf(
   node: Expression,
   steps: Steps,
   lookbackMs: number,
+  parent = RAW_RANGE,
 ): readonly Selection[] {
   if (node.kind === 'selector') {
-    const { startMs, endMs: toMs } = shifted(steps, node);
-    return [{ matchers: node.matchers, fromMs: startMs - (node.rangeMs ?? lookbackMs) + 1, toMs }];
+    const { matchers, rangeMs = lookbackMs } = node;
+    const ends = shifted(steps, node);
+    const windows = { name: node.rangeMs === undefined ? INSTANT : parent, ends, rangeMs };
+    return [{ matchers, fromMs: ends.startMs - rangeMs + 1, toMs: ends.endMs, windows }];
   }
   const inner = node.kind === 'subquery' ? subquerySteps(steps, node) : steps;
   if (stepCount(inner) > PROMQL_SUBQUERY_STEPS_MAX)
     throw validation(`a subquery has more than ${PROMQL_SUBQUERY_STEPS_MAX} steps`);
-  return operandsOf(node).flatMap((operand) => selectionsOf(operand, inner, lookbackMs));
+  const name = node.kind === 'call' ? node.name : undefined;
+  return operandsOf(node).flatMap((operand) => selectionsOf(operand, inner, lookbackMs, name));
 }

@@ -1,32 +1,34 @@
-/** Slides a window over the samples of selectors and subqueries. */
-import { type Budget, SERIES_WORK, WORK_PER_TURN } from '../budget.ts';
-import { lastValue, type RangeFunction, rate, type Window } from '../functions/range-functions.ts';
-import type { Selector, Steps, Subquery } from '../parse/ast.ts';
+/** Applies a function to the windows of all series of a selector or a subquery. */
+import type { Selector, Subquery } from '../parse/ast.ts';
 import { ABSENT, Samples } from '../samples.ts';
-import { Evaluation, type SeriesUser } from './evaluation.ts';
+import { Evaluation, type Need, type SampledSeries, type SeriesUser } from './evaluation.ts';
 import { type Sink, shownLabels } from './series.ts';
-import { shifted, subquerySteps, timeOf } from './steps.ts';
+import { type Rollup, SlidingWindow } from './sliding-window.ts';
+import { subquerySteps, timeOf } from './steps.ts';
 
-export interface Rollup {
-  /** The window of an instant selector is the lookback, and includes staleness markers. */
-  readonly input: Selector | Subquery;
-  readonly compute: RangeFunction;
-  readonly parameters?: Float64Array | undefined;
-  readonly dropsName: boolean;
+/** How far a series has been computed. Without room for its results, each part is passed on alone. */
+interface Progress {
+  readonly step: number;
+  readonly results: Float64Array | undefined;
 }
+
+/** The share of its memory up to which a query collects the results of unfinished series. */
+const RESULTS_SHARE = 1 / 2;
+
+export const ESTIMATED = 'some values are estimated from downsampled data';
 
 export async function withSamples(
   node: Selector | Subquery,
   { query, steps }: Evaluation,
-  use: SeriesUser,
+  user: SeriesUser,
 ): Promise<void> {
-  if (node.kind === 'selector') return await query.select(node.id, use);
+  if (node.kind === 'selector') return await query.select(node.id, user);
   const inner = new Evaluation(query, subquerySteps(steps, node));
-  if (inner.count === 0) return await use([]);
+  if (inner.count === 0) return await user.finish([]);
   const named = await inner.merged(await inner.all(node.input), ({ labels }) => labels);
   const all = await inner.merged(named, shownLabels, 'keep apart');
   const times = inner.filled().map((_, step) => timeOf(inner.steps, step));
-  await use(
+  await user.finish(
     all.map(({ labels, dropsName, values }) => ({
       labels,
       dropsName,
@@ -40,89 +42,50 @@ export async function withSamples(
   );
 }
 
-export function rollUp(rollup: Rollup, evaluation: Evaluation, sink: Sink): Promise<void> {
-  const { budget } = evaluation.query;
+export async function rollUp(rollup: Rollup, evaluation: Evaluation, sink: Sink): Promise<void> {
+  const { budget, annotations } = evaluation.query;
   const window = new SlidingWindow(rollup, evaluation);
-  const samples = new Samples();
-  const values = evaluation.filled();
-  return withSamples(rollup.input, evaluation, async (all) => {
+  const shared = evaluation.filled();
+  const begun = new Map<SampledSeries, Progress>();
+  const emit = ({ labels, dropsName }: SampledSeries, values: Float64Array): void =>
+    sink({ labels, dropsName: rollup.dropsName || dropsName, values });
+  const newResults = (): Float64Array | undefined => {
+    if (!budget.isBelow(RESULTS_SHARE)) return undefined;
+    budget.hold(shared.byteLength);
+    return new Float64Array(shared.length).fill(ABSENT);
+  };
+  const advance = async (
+    series: SampledSeries,
+    samples: Samples,
+    untilMs: number,
+  ): Promise<Need> => {
+    const isLast = untilMs === Infinity;
+    const { step, results } = begun.get(series) ?? {
+      step: 0,
+      results: isLast ? undefined : newResults(),
+    };
+    const end = window.begin(samples, step, untilMs);
+    const values = results ?? shared.fill(ABSENT);
+    while (!window.fill(values, budget)) await budget.pause();
+    if (isLast) {
+      begun.delete(series);
+      budget.release(results?.byteLength ?? 0);
+    } else begun.set(series, { step: end, results });
+    if (results ? isLast : step < end) emit(series, values);
+    return window.needFrom(end);
+  };
+  const finish = async (all: readonly SampledSeries[]): Promise<void> => {
+    const samples = new Samples();
     for (const series of all) {
       series.read(samples);
-      if (rollup.input.rangeMs !== undefined) samples.removeAbsent();
-      window.begin(samples);
-      budget.spend(SERIES_WORK + samples.count);
-      while (!window.fill(values, budget)) await budget.pause();
-      sink({ labels: series.labels, dropsName: rollup.dropsName || series.dropsName, values });
+      if (begun.size > 0 && begun.has(series)) await advance(series, samples, Infinity);
+      else {
+        window.begin(samples, 0, Infinity);
+        while (!window.fill(shared, budget)) await budget.pause();
+        emit(series, shared);
+      }
     }
-  });
-}
-
-class SlidingWindow implements Window {
-  times = new Float64Array(0);
-  values = this.times;
-  from = 0;
-  until = 0;
-  lastDrop = 0;
-  endMs = Number.NaN;
-  nowMs = Number.NaN;
-  parameter = Number.NaN;
-  readonly rangeMs: number;
-  readonly #rollup: Rollup;
-  readonly #steps: Steps;
-  readonly #ends: Steps;
-  #samples = 0;
-  #step = 0;
-
-  constructor(rollup: Rollup, { query, steps }: Evaluation) {
-    this.rangeMs = rollup.input.rangeMs ?? query.lookbackMs;
-    this.#rollup = rollup;
-    this.#steps = steps;
-    this.#ends = shifted(steps, rollup.input);
-  }
-
-  begin({ times, values, count }: Samples): void {
-    this.times = times;
-    this.values = values;
-    this.from = 0;
-    this.until = 0;
-    this.lastDrop = 0;
-    this.#samples = count;
-    this.#step = 0;
-  }
-
-  /** Computes the results of further steps. Returns false if a pause is due first. */
-  fill(results: Float64Array, budget: Budget): boolean {
-    const { compute, parameters } = this.#rollup;
-    const { startMs, stepMs } = this.#ends;
-    const { times, values, rangeMs } = this;
-    const count = this.#samples;
-    // With `@`, all steps have the same window.
-    const steps = stepMs === 0 && parameters === undefined ? 1 : results.length;
-    let { from, until } = this;
-    let step = this.#step;
-    let work = 0;
-    for (; step < steps && work < WORK_PER_TURN; step++) {
-      const endMs = startMs + step * stepMs;
-      for (; until < count && times[until]! <= endMs; until++)
-        if (until > 0 && values[until]! < values[until - 1]!) this.lastDrop = until;
-      while (from < until && times[from]! <= endMs - rangeMs) from++;
-      work += until - from + 1;
-      this.from = from;
-      this.until = until;
-      this.endMs = endMs;
-      results[step] = from === until ? ABSENT : this.#compute(compute, step);
-    }
-    this.#step = step;
-    if (steps === 1) results.fill(results[0]!);
-    return !budget.spend(work);
-  }
-
-  /** The runtime inlines the direct calls, which spares the usual functions an allocation. */
-  #compute(compute: RangeFunction, step: number): number {
-    if (compute === lastValue) return lastValue(this);
-    if (compute === rate) return rate(this);
-    this.parameter = this.#rollup.parameters?.[step] ?? 0;
-    this.nowMs = timeOf(this.#steps, step);
-    return +compute(this);
-  }
+  };
+  await withSamples(rollup.input, evaluation, { advance, finish });
+  if (window.isEstimated) annotations.add('info', ESTIMATED, rollup.input);
 }

@@ -5,6 +5,8 @@ import { extreme, mean, quantile, sum, type ValueRange, variance } from './stati
 /** At least one sample, with times in (endMs − rangeMs, endMs]. */
 export interface Window extends ValueRange {
   readonly times: Float64Array;
+  /** As in Samples. */
+  readonly lanes: readonly Float64Array[];
   readonly endMs: number;
   readonly rangeMs: number;
   /** The last sample before `until` that is lower than its predecessor, or 0. */
@@ -79,7 +81,7 @@ function extrapolatedChange(window: Window, isCounter: boolean, divisor: number)
   return change * (covered / seconds / divisor);
 }
 
-function extension(gapMs: number, interval: number): number {
+export function extension(gapMs: number, interval: number): number {
   return gapMs / 1000 < interval * EDGE_INTERVALS ? gapMs / 1000 : interval / 2;
 }
 

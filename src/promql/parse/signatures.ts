@@ -21,12 +21,19 @@ function all(names: Iterable<string>, signature: Signature) {
   return [...names].map((name) => [name, signature] as const);
 }
 
+/** They ignore floats, and so return nothing. */
+export const OF_NATIVE_HISTOGRAMS = ['avg', 'count', 'stddev', 'stdvar', 'sum'].map(
+  (name) => `histogram_${name}`,
+);
+
 /** A later entry replaces an earlier one. */
 export const FUNCTIONS: ReadonlyMap<string, Signature> = new Map([
   ...all(MATH_FUNCTIONS.keys(), { parameters: [VECTOR] }),
   ...all(DATE_FUNCTIONS.keys(), { parameters: [VECTOR], repeats: 1 }),
   ...all([...RANGE_FUNCTIONS.keys(), 'absent_over_time'], { parameters: [RANGE] }),
-  ...all(['absent', 'sort', 'sort_desc', 'timestamp'], { parameters: [VECTOR] }),
+  ...all(['absent', 'sort', 'sort_desc', 'timestamp', ...OF_NATIVE_HISTOGRAMS], {
+    parameters: [VECTOR],
+  }),
   ...all(['clamp_min', 'clamp_max'], { parameters: [VECTOR, SCALAR] }),
   ...all(['pi', 'time'], { parameters: [], result: SCALAR }),
   ['clamp', { parameters: [VECTOR, SCALAR, SCALAR] }],
@@ -62,6 +69,5 @@ export function native(what: string): string {
 /** Says why there is no such function. */
 export function missingFunction(name: string): string {
   if (EXPERIMENTAL.includes(name)) return experimental(`function "${name}"`);
-  if (/^histogram_(avg|count|stddev|stdvar|sum)$/.test(name)) return native(`function "${name}"`);
   return `unknown function with name "${name}"`;
 }

@@ -1,10 +1,10 @@
 /** Encodes the results of queries as Prometheus's HTTP API returns them. */
 import { type Budget, SERIES_WORK } from '../budget.ts';
 import { resultOf } from '../evaluate/evaluate.ts';
-import type { Evaluation } from '../evaluate/evaluation.ts';
+import type { Evaluation, SampledSeries } from '../evaluate/evaluation.ts';
 import { shownLabels } from '../evaluate/series.ts';
 import { timeOf } from '../evaluate/steps.ts';
-import { withSamples } from '../evaluate/windows.ts';
+import { ESTIMATED, withSamples } from '../evaluate/windows.ts';
 import { compareLabels, type Labels, labelsJson } from '../labels.ts';
 import { plainNumber, sampleText } from '../numbers.ts';
 import type { Expression, Selector, Subquery } from '../parse/ast.ts';
@@ -73,12 +73,18 @@ async function addSteps(root: Expression, evaluation: Evaluation, list: ResultLi
 }
 
 function addSamples(root: Selector | Subquery, evaluation: Evaluation, list: ResultList) {
-  const { budget } = evaluation.query;
+  const { budget, annotations, selections } = evaluation.query;
+  const selection = root.kind === 'selector' ? selections[root.id] : undefined;
   const samples = new Samples();
-  return withSamples(root, evaluation, async (all) => {
+  const finish = async (all: readonly SampledSeries[]) => {
     for (const series of all.toSorted((a, b) => compareLabels(a.labels, b.labels))) {
       series.read(samples);
       samples.removeAbsent();
+      if (selection?.binMs) {
+        const { fromMs, toMs } = selection;
+        samples.keep(0, (at) => fromMs <= samples.times[at]! && samples.times[at]! <= toMs);
+        annotations.add('info', ESTIMATED, root);
+      }
       const { times, values, count } = samples;
       const point = (_: unknown, at: number) =>
         `[${times[at]! / 1000},"${sampleText(values[at]!)}"]`;
@@ -88,5 +94,6 @@ function addSamples(root: Selector | Subquery, evaluation: Evaluation, list: Res
       budget.release(POINT_TEXT_BYTES * count);
       if (budget.spend(SERIES_WORK)) await budget.pause();
     }
-  });
+  };
+  return withSamples(root, evaluation, { finish });
 }

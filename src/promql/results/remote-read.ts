@@ -10,9 +10,11 @@ import { REMOTE_READ_SAMPLES_MAX } from '../../base/limits/requests.ts';
 import { ProtobufWriter } from '../../codecs/protobuf/api.ts';
 import { SERIES_WORK } from '../budget.ts';
 import { EvaluationError } from '../errors.ts';
-import { compareLabels, entriesOf } from '../labels.ts';
+import type { SampledSeries } from '../evaluate/evaluation.ts';
+import { compareLabels, entriesOf, type Labels } from '../labels.ts';
 import { ABSENT, Samples } from '../samples.ts';
-import { readSeries, type TaskRun } from '../storage/series-reader.ts';
+import type { TaskRun } from '../storage/scanned-series.ts';
+import { readSeries } from '../storage/series-reader.ts';
 
 /** The bits of the NaN with which Prometheus marks the end of a series. */
 export const STALENESS_MARKER = 0x7ff0_0000_0000_0002n;
@@ -25,35 +27,46 @@ const SAMPLE_BYTES_MAX = 22;
 
 export async function readResponse(run: TaskRun): Promise<Uint8Array> {
   const writer = () => new ProtobufWriter();
-  const [response, result, series, label] = [writer(), writer(), writer(), writer()];
+  const [response, result, series] = [writer(), writer(), writer()];
   const samples = new Samples();
   let total = 0;
   for (const selection of run.task.selections.keys()) {
     result.clear();
-    await readSeries(run, selection, async (all) => {
+    const finish = async (all: readonly SampledSeries[]) => {
       for (const found of all.toSorted((a, b) => compareLabels(a.labels, b.labels))) {
         found.read(samples);
         total += samples.count;
         if (total > REMOTE_READ_SAMPLES_MAX) throw new EvaluationError(TOO_MANY);
         series.clear();
-        for (const [name, value] of entriesOf(found.labels)) {
-          label.clear();
-          label.text(1, name);
-          label.text(2, value);
-          series.bytes(1, label.written);
-        }
+        series.raw(encodeLabels(found.labels));
         series.raw(encodeSamples(samples));
         result.bytes(1, series.written);
         if (run.budget.spend(SERIES_WORK + samples.count)) await run.budget.pause();
       }
-    });
+    };
+    await readSeries(run, selection, { finish });
     response.bytes(1, result.written);
   }
   return snappyCompress(response.written);
 }
 
+export function encodeLabels(labels: Labels): Uint8Array {
+  const [all, label] = [new ProtobufWriter(), new ProtobufWriter()];
+  for (const [name, value] of entriesOf(labels)) {
+    label.clear();
+    label.text(1, name);
+    label.text(2, value);
+    all.bytes(1, label.written);
+  }
+  return all.written;
+}
+
 /** Avoids the bigint that ProtobufWriter would need for each time. */
-function encodeSamples({ times, values, count }: Samples): Uint8Array {
+export function encodeSamples({
+  times,
+  values,
+  count,
+}: Pick<Samples, 'times' | 'values' | 'count'>): Uint8Array {
   const out = Buffer.allocUnsafe(SAMPLE_BYTES_MAX * count);
   let end = 0;
   for (let at = 0; at < count; at++) {

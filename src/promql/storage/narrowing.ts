@@ -13,16 +13,16 @@ import type { StoredMeasure, TableMetrics } from './table-metrics.ts';
 
 /** Maps each label that the measures may have to the ids of the dimensions that it comes from. */
 export function labelSources(
-  { schema, isTranslated }: TableMetrics,
+  { schema, isTranslated, renamed }: TableMetrics,
   measures: readonly StoredMeasure[],
 ): ReadonlyMap<string, ReadonlySet<number>> {
   const sources = new Map<string, Set<number>>();
   for (const isOtlp of [false, true]) {
     const own = measures.filter(({ otlp }) => (isTranslated && otlp !== undefined) === isOtlp);
     for (const id of new Set(own.flatMap(({ dimensionIds }) => dimensionIds))) {
-      const name = schema.dimensions[id]!;
+      const name = renamed?.get(schema.dimensions[id]!) ?? schema.dimensions[id]!;
       if (name === SLOT_DIMENSION) continue;
-      for (const label of isOtlp ? otlpLabelNames(name) : [name])
+      for (const label of isOtlp ? otlpLabelNames(name, schema.dimensions) : [name])
         sources.set(label, (sources.get(label) ?? new Set<number>()).add(id));
     }
   }

@@ -1,5 +1,5 @@
 /** Gives OTLP metrics the names and labels that Prometheus gives them when it receives OTLP. */
-import { TEMPORALITY_LABEL, UNIT_LABEL } from '../../base/metric-names.ts';
+import { MONOTONIC_LABEL, TEMPORALITY_LABEL, UNIT_LABEL } from '../../base/metric-names.ts';
 import type { MetricDescription } from '../../catalog/api.ts';
 import { parseNumber, plainNumber } from '../numbers.ts';
 
@@ -23,8 +23,14 @@ const IDENTIFYING = new Map([
 /** The stored numbers of these labels are spelled in another way. */
 export const BOUND_LABELS = ['le', 'quantile'];
 
+/** Unlike Prometheus, this keeps the letters of other scripts, whose names would all be the same. */
+const SEPARATOR = /[^a-zA-Z0-9\p{L}\p{M}]|(?![a-zA-Z])[\p{Script=Latin}\p{Script=Inherited}µμ]/gu;
+
 function tokensOf(text: string): string[] {
-  return text.split(/[^a-zA-Z0-9:]+/).filter((token) => token !== '');
+  return text
+    .replace(SEPARATOR, (each) => (each === ':' ? each : '_'))
+    .split('_')
+    .filter((token) => token !== '');
 }
 
 /** Spells out a unit, such as `By/s`. An annotation, such as `{request}`, has no words. */
@@ -44,28 +50,76 @@ export function otlpMetricName(name: string, { type, unit }: MetricDescription):
   return all.join('_').replace(/^(?=\d)/, '_');
 }
 
+/** Returns all that the name of a stored series depends on, besides its measure name. */
+export function kindOfSeries(attributes: ReadonlyMap<string, string>): string {
+  return [TEMPORALITY_LABEL, MONOTONIC_LABEL, UNIT_LABEL]
+    .map((name) => attributes.get(name))
+    .join();
+}
+
+/** Whether the first cumulative sum of a metric was a counter; undefined if it has had none. */
+export function isFirstMonotonic(all: readonly MetricDescription[]): boolean | undefined {
+  const first = all.find(
+    ({ isOtlp, type, isCumulative }) => isOtlp && (type === 'counter' || isCumulative),
+  );
+  return first && first.type === 'counter';
+}
+
+/** Lists the kinds of series to which each OTLP description of a metric gives its name. */
+export function describedKinds(all: readonly MetricDescription[]) {
+  const isUsuallyMonotonic = isFirstMonotonic(all) ?? false;
+  const own = all.filter(({ isOtlp }) => isOtlp);
+  const kinds = own.flatMap((description) => {
+    const { type, unit } = description;
+    if (type === 'gauge' || type === 'summary') return [[`,,${unit}`, description] as const];
+    const isCounter = type === 'counter';
+    const isUsual = type === 'histogram' || isCounter === isUsuallyMonotonic;
+    return [`cumulative,${isCounter}`, isUsual && 'cumulative,', !isCounter && 'delta,'].flatMap(
+      (kind) => (kind ? [[`${kind},${unit}`, description] as const] : []),
+    );
+  });
+  // A sender may have left the temporality unspecified.
+  return [...kinds, ...own.map((description) => [`,,${description.unit}`, description] as const)];
+}
+
+/** Whether the attribute becomes `job` or `instance` if it is that of the resource. */
+export function isIdentifying(attribute: string): boolean {
+  return IDENTIFYING.has(attribute);
+}
+
 /** Returns the names that an attribute may get. The first is the usual one. */
-export function otlpLabelNames(attribute: string): readonly string[] {
+export function otlpLabelNames(
+  attribute: string,
+  others: readonly string[] = [],
+): readonly string[] {
   const name = escaped(attribute);
   if (name === 'job' || name === 'instance') return [name, `exported_${name}`];
-  return [IDENTIFYING.get(attribute) ?? name];
+  const label = IDENTIFYING.get(attribute.replace(/^resource\./, ''));
+  if (label === undefined) return [name];
+  return others.includes(`resource.${attribute}`) ? [label, name] : [label];
 }
 
 function escaped(attribute: string): string {
-  return attribute.replace(/[^a-zA-Z0-9]/gu, '_').replace(/^(?=\d)/, 'key_');
+  return attribute.replace(SEPARATOR, '_').replace(/^(?=\d)/, 'key_');
 }
 
 /** Other attributes of the resource remain labels, as if Prometheus promoted all of them. */
 export function otlpLabels(attributes: ReadonlyMap<string, string>): Map<string, string> {
   const labels = new Map<string, string>();
+  // The resource's attribute has a prefix if the point has one of the same name.
+  const identifying = [...IDENTIFYING.keys()].map((name) =>
+    attributes.has(`resource.${name}`) ? `resource.${name}` : name,
+  );
+  const hidden = [...identifying, UNIT_LABEL, MONOTONIC_LABEL];
   for (const [attribute, value] of [...attributes].sort(([a], [b]) => (a < b ? -1 : 1))) {
-    if (IDENTIFYING.has(attribute) || attribute === UNIT_LABEL) continue;
+    if (hidden.includes(attribute)) continue;
     const name = escaped(attribute);
     labels.set(name, labels.has(name) ? `${labels.get(name)};${value}` : value);
   }
   if (labels.get(TEMPORALITY_LABEL) === 'cumulative') labels.delete(TEMPORALITY_LABEL);
-  const job = [NAMESPACE, SERVICE].flatMap((name) => attributes.get(name) ?? []).join('/');
-  for (const [name, value] of Object.entries({ job, instance: attributes.get(INSTANCE) })) {
+  const [namespace, service, instance] = identifying.map((name) => attributes.get(name));
+  const job = [namespace ?? [], service ?? []].flat().join('/');
+  for (const [name, value] of Object.entries({ job, instance })) {
     if (!value) continue;
     if (labels.has(name)) labels.set(`exported_${name}`, labels.get(name)!);
     labels.set(name, value);

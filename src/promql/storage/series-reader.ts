@@ -1,137 +1,231 @@
-/** Gathers the series of one selection from the tiles and objects of its scans. */
-
+/**
+ * Gathers the series of one selection. Objects are read in the order of time, and the samples of a
+ * series are passed on as soon as no unread object can have an earlier one:
+ *
+ *     objects    ├── read ──┤├── being read ──┤├── unread ──┤
+ *     a series   · · · · · · · · · · · · ▓▓▓▓▓▓│            ▓ kept for the next window
+ *                                          its watermark
+ *
+ * Objects that share their times mostly have different series. If samples pile up, the keys of those
+ * objects are read ahead, so that each series waits only for the ones that have it.
+ */
 import { sumOf } from '../../base/arithmetic.ts';
 import { PROMQL_SERIES_MAX } from '../../base/limits/promql.ts';
-import { NAME_LABEL } from '../../base/metric-names.ts';
-import {
-  type OpenTile,
-  type ReadingThread,
-  type RunContext,
-  scanBySeries,
-  seriesTest,
-} from '../../scan/api.ts';
-import { type Budget, SAMPLE_BYTES, SERIES_BYTES, SERIES_WORK } from '../budget.ts';
+import { floorMs } from '../../base/ms-ranges.ts';
+import type { ObjectSplit, OverlapSplit } from '../../operators/api.ts';
+import { openTile } from '../../scan/api.ts';
+import { SAMPLE_BYTES, SERIES_BYTES } from '../budget.ts';
 import { EvaluationError } from '../errors.ts';
-import type { SeriesUser } from '../evaluate/evaluation.ts';
-import { type Labels, labelValue, withLabel } from '../labels.ts';
+import type { Need, SampledSeries, SeriesUser } from '../evaluate/evaluation.ts';
+import type { Labels } from '../labels.ts';
 import { LabelsMap } from '../labels-map.ts';
-import { valueTest } from '../matchers.ts';
-import type { MetricsTask, SeriesScan } from '../task.ts';
-import { storedLabels } from './stored-labels.ts';
-import { ColumnSamples, StoredSeries } from './stored-series.ts';
+import { Samples } from '../samples.ts';
+import { givenSeries } from './given-series.ts';
+import { CopiedPiece, PIECE_BYTES, type Piece, readPieces } from './pieces.ts';
+import { type ObjectEntry, ScannedSeries, type TaskRun, timesOf } from './scanned-series.ts';
 
-export interface TaskRun {
-  readonly task: MetricsTask;
-  readonly thread: ReadingThread;
-  readonly reading: RunContext;
-  readonly budget: Budget;
+/** The share of its memory up to which a query reads keys ahead. */
+const AHEAD_SHARE = 3 / 4;
+const EVERYTHING: Need = { dueMs: -Infinity, afterMs: -Infinity };
+
+class StoredSeries implements SampledSeries {
+  readonly labels: Labels;
+  readonly dropsName = false;
+  readonly lanes: number;
+  pieces: Piece[] = [];
+  /** The first times of the parts that are known to have it, and have not been read. */
+  readonly awaited: number[] = [];
+  need = EVERYTHING;
+  /** Whether it has been passed on in part. */
+  isBegun = false;
+
+  constructor(labels: Labels, lanes: number) {
+    this.labels = labels;
+    this.lanes = lanes;
+  }
+
+  read(samples: Samples): void {
+    readPieces(this.pieces, samples, this.lanes);
+  }
 }
 
-const PIECE_BYTES = 56;
+interface Source {
+  readonly scan: ScannedSeries;
+  readonly split: ObjectSplit | OverlapSplit;
+  /** The first times of its parts: of each object, and then of the tiles of an overlap. */
+  readonly starts: readonly number[];
+  readonly startMs: number;
+  readonly untilMs: number;
+}
 
-/** The series of a listing have no samples, so that each object is freed as soon as it is read. */
-export async function readSeries(run: TaskRun, selection: number, use: SeriesUser): Promise<void> {
-  const reader = new SeriesReader(run, selection);
-  try {
-    for (const scan of run.task.scans[selection]!) await reader.add(scan);
-    await use(reader.finish());
-  } finally {
-    reader.close();
-  }
+/** The keys of a source. */
+interface Announced {
+  readonly objects: readonly (readonly ObjectEntry<StoredSeries>[])[];
+  readonly ofTiles: readonly StoredSeries[];
+}
+
+export async function readSeries(run: TaskRun, selection: number, user: SeriesUser): Promise<void> {
+  const given = givenSeries(run.task.selections[selection]!);
+  if (given !== undefined) return await user.finish(given);
+  await new SeriesReader(run, selection, user).read();
 }
 
 class SeriesReader {
   readonly #run: TaskRun;
-  readonly #tests: readonly ((labels: Labels) => boolean)[];
-  readonly #needsSamples: boolean;
-  readonly #series = new LabelsMap<StoredSeries>();
-  readonly #drops: (() => void)[] = [];
+  readonly #user: SeriesUser;
+  readonly #scans: readonly ScannedSeries[];
+  readonly #lanes: number;
+  readonly #sources: readonly Source[];
+  /** Those of the sources from the current one up to `#unannounced`. */
+  readonly #announced: Announced[] = [];
+  #unannounced = 0;
+  #series = new LabelsMap<StoredSeries>();
+  #samples: Samples | undefined;
   #bytes = 0;
+  #longest = 0;
 
-  constructor(run: TaskRun, selection: number) {
-    const { selections, output } = run.task;
+  constructor(run: TaskRun, selection: number, user: SeriesUser) {
+    const companions = run.task.scans[selection]!.map(
+      ({ columns }) => columns[0]?.companions?.length ?? 0,
+    );
     this.#run = run;
-    this.#needsSamples = output.kind === 'query' || output.kind === 'remote-read';
-    this.#tests = selections[selection]!.matchers.map((matcher) => {
-      const test = valueTest(matcher);
-      return (labels) => test(labelValue(labels, matcher.name));
-    });
+    this.#user = user;
+    this.#lanes = 2 + Math.max(0, ...companions);
+    this.#scans = ScannedSeries.allOf(run, selection);
+    this.#sources = this.#scans.flatMap(sourcesOf).sort((a, b) => a.startMs - b.startMs);
   }
 
-  async add(scan: SeriesScan): Promise<void> {
-    const { thread, reading } = this.#run;
-    const columns = scan.columns.map((column) => new ColumnSamples(column));
-    const tiles: OpenTile[] = [];
-    await scanBySeries(scan.input, thread, reading, async ({ tiles: opened, drop, isInMemory }) => {
-      if (drop !== undefined) this.#drops.push(drop);
-      if (isInMemory) tiles.push(...opened);
-      else if (this.#needsSamples) {
-        this.#hold(sumOf(opened, ({ reader }) => reader.descriptor.statistics.bytes));
-        tiles.push(...opened);
-      } else {
-        await this.#addTiles(scan, opened, columns);
-        this.#drops.pop()?.();
-      }
-    });
-    await this.#addTiles(scan, tiles, columns);
-  }
-
-  finish(): readonly StoredSeries[] {
-    const all = this.#series.values;
-    this.#hold(SAMPLE_BYTES * all.reduce((most, { rows }) => Math.max(most, rows), 0));
-    return all;
-  }
-
-  close(): void {
-    for (const drop of this.#drops) drop();
+  async read(): Promise<void> {
+    for (const scan of this.#scans)
+      await scan.inMemory((labels, piece) => this.#keep(this.#seriesOf(labels), piece));
+    let sweptBytes = this.#bytes;
+    for (const source of this.#sources) {
+      await this.#readSource(source, await this.#keysOf(source));
+      if (this.#bytes <= 1.25 * sweptBytes + this.#run.task.waitingBytesMax) continue;
+      await this.#sweep();
+      sweptBytes = this.#bytes;
+    }
+    const all = this.#series.values.filter(({ pieces, isBegun }) => isBegun || pieces.length > 0);
+    for (const { pieces } of all) this.#makeRoom(pieces);
+    await this.#user.finish(all);
     this.#run.budget.release(this.#bytes);
   }
 
-  async #addTiles(scan: SeriesScan, tiles: readonly OpenTile[], columns: readonly ColumnSamples[]) {
-    // In this order, the samples of most series need no sorting.
-    const start = ({ reader }: OpenTile) => reader.descriptor.statistics.minTime ?? 0n;
-    const passes = seriesTest(scan.input.filter.seriesFilters);
-    for (const tile of tiles.toSorted((a, b) => Number(start(a) - start(b)))) {
-      for (let slice = 0; slice < tile.reader.sliceCount; ) {
-        // In a subplan, the filter also leaves out series that the matchers select.
-        const isOwn = passes(tile, tile.reader.seriesOf(slice)) === true;
-        slice = isOwn ? this.#addSeries(scan, tile, slice, columns) : slice + 1;
-        if (this.#run.budget.spend(SERIES_WORK * columns.length)) await this.#run.budget.pause();
+  async #keysOf({ untilMs }: Source): Promise<Announced> {
+    const { budget, task } = this.#run;
+    const own = this.#announced.shift() ?? (await this.#announce());
+    const bytes = SAMPLE_BYTES * sumOf(own.objects.flat(), ({ rows }) => rows);
+    if (this.#user.advance === undefined || this.#bytes + bytes <= task.waitingBytesMax) return own;
+    while (this.#unannouncedMs < untilMs && budget.isBelow(AHEAD_SHARE))
+      this.#announced.push(await this.#announce());
+    return own;
+  }
+
+  get #unannouncedMs(): number {
+    return this.#sources[this.#unannounced]?.startMs ?? Infinity;
+  }
+
+  async #announce(): Promise<Announced> {
+    const { scan, split, starts } = this.#sources[this.#unannounced++]!;
+    const objects: Announced['objects'][number][] = [];
+    const awaiting = (labels: Labels): StoredSeries => {
+      const series = this.#seriesOf(labels);
+      series.awaited.push(starts[objects.length]!);
+      this.#hold(PIECE_BYTES);
+      return series;
+    };
+    for (const object of objectsIn(split)) objects.push(await scan.locate(object, awaiting));
+    const ofTiles: StoredSeries[] = [];
+    if (split.kind === 'overlap') {
+      const tiles = split.tiles.map((tile) => openTile(this.#run.thread, tile));
+      await scan.keysIn(tiles, (labels) => ofTiles.push(awaiting(labels)));
+    }
+    return { objects, ofTiles };
+  }
+
+  async #readSource({ scan, split, starts }: Source, { objects, ofTiles }: Announced) {
+    if (split.kind === 'object')
+      return await scan.read(split, objects[0]!, (series, piece) =>
+        this.#receive(series, starts[0]!, [piece]),
+      );
+    let part = 0;
+    await scan.inOverlap(split, async (tiles) => {
+      const found = new Map<StoredSeries, Piece[]>();
+      await scan.inTiles(tiles, (labels, piece) => {
+        const series = this.#seriesOf(labels);
+        found.set(series, [...(found.get(series) ?? []), piece]);
+      });
+      for (const series of objects[part]?.map((entry) => entry.series) ?? ofTiles)
+        await this.#receive(series, starts[part]!, found.get(series)?.splice(0) ?? []);
+      part++;
+    });
+  }
+
+  /** Takes the pieces of an awaited part, which are valid only until the promise settles. */
+  #receive(series: StoredSeries, startMs: number, pieces: Piece[]): Promise<void> {
+    series.awaited.splice(series.awaited.indexOf(startMs), 1);
+    this.#hold(-PIECE_BYTES);
+    return this.#advance(series, pieces);
+  }
+
+  async #advance(series: StoredSeries, pieces: Piece[]): Promise<void> {
+    const untilMs = series.awaited.reduce((a, b) => Math.min(a, b), this.#unannouncedMs);
+    const advance = untilMs > series.need.dueMs ? this.#user.advance : undefined;
+    if (advance !== undefined) {
+      const earlier = series.pieces.filter(({ startMs }) => startMs < untilMs);
+      series.pieces = series.pieces.filter(({ startMs }) => startMs >= untilMs);
+      this.#hold(-sumOf(earlier, ({ bytes }) => bytes));
+      pieces.unshift(...earlier);
+    }
+    const samples = this.#samplesOf(pieces);
+    if (samples.count === 0) return;
+    if (advance !== undefined) {
+      series.need = await advance(series, samples, untilMs);
+      series.isBegun = untilMs < Infinity;
+    }
+    const first = samples.after(series.need.afterMs);
+    if (first < samples.count) this.#keep(series, new CopiedPiece(samples, first));
+  }
+
+  /** Passes on the series that recent objects did not have, and forgets those that have ended. */
+  async #sweep(): Promise<void> {
+    const all = this.#series.values;
+    this.#series = new LabelsMap();
+    for (const series of all) {
+      await this.#advance(series, []);
+      if (series.pieces.length + series.awaited.length > 0) {
+        this.#series.ensure(series.labels, () => series);
+        continue;
       }
+      if (series.isBegun) await this.#user.advance?.(series, this.#samplesOf([]), Infinity);
+      this.#hold(-bytesOf(series.labels));
     }
   }
 
-  /** Adds the adjacent slices of a stored series, and returns the next slice. */
-  #addSeries(scan: SeriesScan, tile: OpenTile, from: number, columns: readonly ColumnSamples[]) {
-    const { reader } = tile;
-    const id = reader.seriesOf(from);
-    let until = from + 1;
-    while (until < reader.sliceCount && reader.seriesOf(until) === id) until++;
-    const stem = storedLabels(scan, tile, id);
-    for (const column of columns) {
-      const { suffix } = column.column;
-      const labels = suffix
-        ? withLabel(stem, NAME_LABEL, labelValue(stem, NAME_LABEL) + suffix)
-        : stem;
-      if (!this.#tests.every((test) => test(labels))) continue;
-      let series: StoredSeries | undefined;
-      for (let slice = from; slice < until; slice++) {
-        if (!column.hasValues(tile, slice)) continue;
-        series ??= this.#seriesOf(labels);
-        if (!this.#needsSamples) break;
-        series.add({ tile, slice, column });
-        this.#hold(PIECE_BYTES);
-      }
-    }
-    return until;
+  #samplesOf(pieces: Piece[]): Samples {
+    this.#makeRoom(pieces);
+    this.#samples ??= new Samples();
+    readPieces(pieces, this.#samples, this.#lanes);
+    return this.#samples;
+  }
+
+  #makeRoom(pieces: readonly Piece[]): void {
+    const more = Math.max(0, sumOf(pieces, ({ rows }) => rows) - this.#longest);
+    this.#longest += more;
+    this.#hold(8 * this.#lanes * more);
+  }
+
+  #keep(series: StoredSeries, piece: Piece): void {
+    series.pieces.push(piece);
+    this.#hold(piece.bytes);
   }
 
   #seriesOf(labels: Labels): StoredSeries {
     return this.#series.ensure(labels, () => {
       if (this.#series.values.length === PROMQL_SERIES_MAX)
         throw new EvaluationError(`a selector matches more than ${PROMQL_SERIES_MAX} series`);
-      this.#hold(labels.reduce((bytes, { length }) => bytes + length, SERIES_BYTES));
-      return new StoredSeries(labels);
+      this.#hold(bytesOf(labels));
+      return new StoredSeries(labels, this.#lanes);
     });
   }
 
@@ -139,4 +233,23 @@ class SeriesReader {
     this.#bytes += bytes;
     this.#run.budget.hold(bytes);
   }
+}
+
+function bytesOf(labels: Labels): number {
+  return labels.reduce((bytes, { length }) => bytes + length, SERIES_BYTES);
+}
+
+function objectsIn(split: Source['split']): readonly ObjectSplit[] {
+  return split.kind === 'object' ? [split] : split.objects;
+}
+
+function sourcesOf(scan: ScannedSeries): readonly Source[] {
+  return scan.files.map((split) => {
+    const times = objectsIn(split).map(timesOf);
+    const tiles = split.kind === 'overlap' ? split.tiles : [];
+    const hot = tiles.flatMap(({ tile }) => tile.statistics.minTime ?? []).map(floorMs);
+    const starts = [...times.map(([from]) => from), Math.min(...hot)];
+    const untilMs = Math.max(...times.map(([, until]) => until));
+    return { scan, split, starts, startMs: Math.min(...starts), untilMs };
+  });
 }

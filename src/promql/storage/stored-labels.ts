@@ -1,33 +1,47 @@
 /** Turns the measure name and the dimensions of a stored series into labels. */
+
 import {
   measureNameOf,
   NAME_LABEL,
   OTHER_LABELS,
   TEMPORALITY_LABEL,
-  UNIT_LABEL,
 } from '../../base/metric-names.ts';
 import { SLOT_DIMENSION } from '../../base/names.ts';
+import type { SealedSeries } from '../../memory/api.ts';
 import type { OpenTile } from '../../scan/api.ts';
 import { entriesOf, type Labels, labelsFrom } from '../labels.ts';
 import type { SeriesScan } from '../task.ts';
-import { otlpLabels } from './otlp-names.ts';
+import { kindOfSeries, otlpLabels } from './otlp-names.ts';
 
-const SPECIAL = [NAME_LABEL, OTHER_LABELS, TEMPORALITY_LABEL, SLOT_DIMENSION];
+const SPECIAL = new Set([NAME_LABEL, OTHER_LABELS, TEMPORALITY_LABEL, SLOT_DIMENSION]);
 
 /** The name of the metric lacks the suffix of its column. */
 export function storedLabels(
   scan: SeriesScan,
   { reader, dictionary }: OpenTile,
   series: number,
+  measure: string,
 ): Labels {
-  const measure = dictionary.text(reader.measureCode(series));
   const labels: string[] = [];
+  reader.forEachDimension(series, (id, code) =>
+    insert(labels, scan.dimensions[id]!, dictionary.text(code)),
+  );
+  return named(scan, measure, labels);
+}
+
+/** The same for a series of an object. */
+export function sealedLabels(
+  scan: SeriesScan,
+  { measureName, dimensions }: SealedSeries['definition'],
+): Labels {
+  const labels: string[] = [];
+  for (const { id, value } of dimensions) insert(labels, scan.dimensions[id]!, value);
+  return named(scan, measureName, labels);
+}
+
+function named(scan: SeriesScan, measure: string, labels: string[]): Labels {
   let isPlain = !scan.otlp.has(measure);
-  reader.forEachDimension(series, (id, code) => {
-    const name = scan.dimensions[id]!;
-    isPlain &&= !SPECIAL.includes(name);
-    insert(labels, name, dictionary.text(code));
-  });
+  for (let at = 0; isPlain && at < labels.length; at += 2) isPlain = !SPECIAL.has(labels[at]!);
   if (!isPlain) return translated(scan, measure, new Map(entriesOf(labels)));
   insert(labels, NAME_LABEL, measure);
   return labels;
@@ -51,7 +65,7 @@ function translated(scan: SeriesScan, measure: string, labels: Map<string, strin
   for (const [name, value] of Object.entries(others ?? {})) labels.set(name, `${value}`);
   const otlp = scan.otlp.get(measure);
   if (otlp !== undefined && scan.isTranslated) {
-    const name = otlp.get(labels.get(UNIT_LABEL) ?? '') ?? measure;
+    const name = otlp.get(kindOfSeries(labels)) ?? measure;
     return labelsFrom(otlpLabels(labels).set(NAME_LABEL, name));
   }
   const isOtlp = otlp !== undefined || labels.has(TEMPORALITY_LABEL);

@@ -5,10 +5,11 @@
  *     multi-measure record   measure name, `_` and column, as Telegraf names them for Prometheus
  *     written by OTLP        the name that Prometheus derives from its type and unit
  */
+import { type DownsampledField, downsampledColumn } from '../../base/downsampling.ts';
 import { MARKER_COLUMNS, measureNameOf, NAME_LABEL } from '../../base/metric-names.ts';
 import { metricDescriptions, type TableSchema } from '../../catalog/api.ts';
 import { acceptedValues, isPattern, type Matcher, patternSize, valueTest } from '../matchers.ts';
-import { otlpMetricName } from './otlp-names.ts';
+import { describedKinds, otlpMetricName } from './otlp-names.ts';
 
 export interface ValueColumn {
   readonly name: string;
@@ -16,9 +17,11 @@ export interface ValueColumn {
   readonly type: 'double' | 'bigint' | 'boolean';
   /** What it adds to the measure name. */
   readonly suffix: string;
+  /** In a downsampled view, the columns of the further lanes of its samples. */
+  readonly companions?: readonly ValueColumn[];
 }
 
-/** The names of the metrics of a measure, by their unit. */
+/** The names of the metrics of a measure, by kindOfSeries(). */
 export type OtlpNames = ReadonlyMap<string, string>;
 
 export interface StoredMeasure {
@@ -44,12 +47,17 @@ export class TableMetrics {
   readonly schema: TableSchema;
   readonly measures: readonly StoredMeasure[];
   readonly isTranslated: boolean;
+  /** A marker table may have a dimension under a name that its owner has changed since. */
+  readonly renamed: ReadonlyMap<string, string> | undefined;
   readonly #owner: TableSchema;
   /** The keys are in the form of measure names. */
   readonly #byStem = new Map<string, StoredMeasure[]>();
   readonly #longestStem: number;
 
-  /** `owner` differs for a marker table. Remote read does not translate the names of OTLP. */
+  /**
+   * `owner` differs for a marker table, and is empty for a downsampled view. Remote read does not
+   * translate the names of OTLP.
+   */
   static of(schema: TableSchema, owner = schema, isTranslated = true): TableMetrics {
     const cache = KNOWN[+isTranslated]!;
     const known = cache.get(schema);
@@ -61,6 +69,7 @@ export class TableMetrics {
     this.schema = schema;
     this.isTranslated = isTranslated;
     this.#owner = owner;
+    this.renamed = owner === schema || owner.formerNames.size === 0 ? undefined : owner.formerNames;
     const otlpNames = otlpNamesOf(owner);
     const columns = columnsByMeasureType(schema, owner !== schema);
     const nameId = schema.dimensionId(NAME_LABEL) ?? -1;
@@ -120,6 +129,23 @@ function columnsByMeasureType(schema: TableSchema, hasMarkers: boolean) {
   return byType;
 }
 
+/** Returns the column of a downsampled view that fills the lanes with these fields. */
+export function fieldsColumn(
+  { columns }: StoredMeasure,
+  fields: readonly DownsampledField[],
+): ValueColumn {
+  const [own, ...companions] = fields.map(
+    (field) => columns.find(({ name }) => name === downsampledColumn(field))!,
+  );
+  return { ...own!, companions };
+}
+
+export function storedColumnsOf(column: ValueColumn) {
+  return [column, ...(column.companions ?? [])].map(
+    ({ columnId, type }) => ({ kind: 'measure', columnId, type }) as const,
+  );
+}
+
 export function isStaleColumn({ name, suffix }: ValueColumn): boolean {
   return name === MARKER_COLUMNS.stale && suffix === '';
 }
@@ -127,12 +153,12 @@ export function isStaleColumn({ name, suffix }: ValueColumn): boolean {
 function otlpNamesOf(schema: TableSchema): ReadonlyMap<string, OtlpNames> {
   const byMeasure = new Map<string, Map<string, string>>();
   for (const [family, descriptions] of metricDescriptions(schema)) {
-    for (const description of descriptions.filter(({ isOtlp }) => isOtlp)) {
+    for (const [kind, description] of describedKinds(descriptions)) {
       const name = otlpMetricName(family, description);
       for (const suffix of OTLP_SUFFIXES[description.type] ?? ['', '_exact']) {
         const measure = measureNameOf(family + suffix);
         const names = byMeasure.get(measure) ?? new Map<string, string>();
-        byMeasure.set(measure, names.set(description.unit, name + suffix));
+        if (!names.has(kind)) byMeasure.set(measure, names.set(kind, name + suffix));
       }
     }
   }

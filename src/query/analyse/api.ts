@@ -15,7 +15,7 @@ import {
   type NamedChange,
   rowsQuery,
 } from './change.ts';
-import { createdView } from './create-view.ts';
+import { createdView, downsampledView } from './create-view.ts';
 import {
   analyseTableDefinition,
   type Definition,
@@ -322,7 +322,11 @@ function viewStatement(
     const { kind, isMaterialized, ifExists } = statement;
     return { kind: 'alter-table', table, change: { kind, isMaterialized, ifExists } };
   }
-  const change = createdView(statement, (node) => query(node, lookup, 'view'), lookup);
+  const { query: body } = statement;
+  const change =
+    body.kind === 'downsample'
+      ? downsampledView(statement, body.every, tableNamed(body.table, lookup).ref)
+      : createdView({ ...statement, query: body }, (node) => query(node, lookup, 'view'), lookup);
   return { kind: 'alter-table', table, change };
 }
 

@@ -4,6 +4,7 @@
  *
  *     scan ─► filter ─► GROUP BY bin(time, width), other keys ─► HAVING ─► select list
  */
+import { BIN_ORIGIN_MS } from '../../base/downsampling.ts';
 import { VIEW_BIN_MS_MAX, VIEW_BIN_MS_MIN } from '../../base/limits/views.ts';
 import type { BinGrid } from '../../base/time/bins.ts';
 import type { StoredType } from '../../base/types.ts';
@@ -11,8 +12,8 @@ import type { CreateView, ViewColumn } from '../../catalog/api.ts';
 import type * as ast from '../parse/api.ts';
 import { binnedColumn, withInstantBins } from './bin-grids.ts';
 import { analysisError, type Location } from './errors.ts';
-import type { SchemaLookup } from './schema-lookup.ts';
-import { retentionOf, tableProperties } from './table-properties.ts';
+import type { SchemaLookup, TableRef } from './schema-lookup.ts';
+import { hoursOf, retentionOf, tableProperties } from './table-properties.ts';
 import { subqueryOf, walk } from './tree.ts';
 import type { Column, ColumnId, Expression, Relation, RelationOf, Scan } from './typed.ts';
 import { displayType, type SqlType } from './types.ts';
@@ -31,7 +32,7 @@ const VIEW_PROPERTIES = ['retention', 'memory_retention', 'magnetic_retention'] 
 
 /** Throws ValidationException. */
 export function createdView(
-  statement: ast.CreateView,
+  statement: ast.CreateView & { readonly query: ast.Query },
   analyseQuery: (node: ast.Query) => ViewQuery,
   lookup: SchemaLookup,
 ): CreateView {
@@ -64,16 +65,50 @@ export function createdView(
   );
   const { database, table } = scan.table;
   const sourceColumns = usedColumns(query.relation, scan, aggregate);
-  const properties = tableProperties(statement.properties, VIEW_PROPERTIES);
-  const retention = statement.properties.length > 0 && { retention: retentionOf(properties) };
   const materialized = {
     source: { database, table },
     sourceColumns,
     sourceMeasures: measuresIn(body.kind === 'select' ? body.where : undefined),
     ...bin.bins,
-    ...retention,
+    ...retentionIn(statement),
   };
   return { ...common, columns, materialized };
+}
+
+/** Throws ValidationException. */
+export function downsampledView(
+  statement: ast.CreateView,
+  every: ast.Expression,
+  source: TableRef,
+): CreateView {
+  const { sql, ifExists, comment } = statement;
+  const binMs = Math.round(hoursOf(every) * 3_600_000);
+  if (!(binMs > 0 && binMs % 1000 === 0 && 86_400_000 % binMs === 0))
+    throw analysisError(every.at, 'EVERY takes whole seconds that divide a day, such as 5m or 1h');
+  const bins = { binMs, calendar: { months: 0, zone: 'UTC', originMs: BIN_ORIGIN_MS } };
+  const materialized = {
+    source,
+    sourceColumns: [],
+    isDownsampled: true as const,
+    ...bins,
+    ...retentionIn(statement),
+  };
+  return {
+    kind: 'create-view',
+    sql,
+    ifExists,
+    comment: comment?.value || undefined,
+    columns: [],
+    materialized,
+  };
+}
+
+function retentionIn({ properties }: ast.CreateView) {
+  return (
+    properties.length > 0 && {
+      retention: retentionOf(tableProperties(properties, VIEW_PROPERTIES)),
+    }
+  );
 }
 
 function checkedNames(columns: readonly ViewColumn[], at: Location): readonly ViewColumn[] {

@@ -64,6 +64,8 @@ const ALTERABLE = [
   'partition_key_required',
   'append_only',
   'future_window',
+  'series_per_metric',
+  'series_per_job',
 ] as const;
 
 export function analyseTableDefinition(
@@ -171,7 +173,14 @@ function traitsOf(
     .flatMap(({ type }, id) =>
       type === 'varchar' || type === 'double' ? [] : [[id, type] as const],
     );
-  const traits = { hasKey: primaryKey !== undefined, isAppendOnly, keyTypes };
+  const { seriesPerMetric = 0, seriesPerJob = 0 } = properties;
+  const traits = {
+    hasKey: primaryKey !== undefined,
+    isAppendOnly,
+    keyTypes,
+    seriesPerMetric,
+    seriesPerJob,
+  };
   const time = columns.find(({ kind }) => kind === 'time')?.name;
   if (time === undefined) {
     if (totalHours ?? magneticDays ?? memoryHours ?? properties.futureHours)

@@ -78,7 +78,7 @@ export interface SchemaLookup {
    */
   view?(database: string, table: string, where?: Expression): ExpandedView | undefined;
   /** Returns the labels that the result of an expression can have. Throws if it is invalid. */
-  promqlLabels?(table: TableRef, expression: string): readonly string[];
+  promqlLabels?(table: TableRef, expression: string | undefined): readonly string[];
   /** The default database for unqualified table names, or undefined if the client has set none. */
   schema?(): string | undefined;
   /** Undefined for clients of the Timestream API, and `instants` in the query of a view. */

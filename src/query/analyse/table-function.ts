@@ -1,4 +1,4 @@
-/** Analyses `promql(table, expression [, time | , start, end, step])`, the only table function. */
+/** Analyses `promql(table, expression [, time | , start, end, step])` and `series_counts(table)`. */
 import type * as ast from '../parse/ast.ts';
 import { coerce } from './build.ts';
 import { canCoerce } from './coercion.ts';
@@ -19,11 +19,9 @@ export function promqlRelation(
 ): AnalysedRelation {
   const { analysis } = env;
   const [query, ...given] = node.arguments.map((argument) => analyseExpression(argument, env));
-  if (
-    query?.kind !== 'literal' ||
-    typeof query.value !== 'string' ||
-    ![0, 1, 3].includes(given.length)
-  )
+  const text =
+    query?.kind === 'literal' && typeof query.value === 'string' ? query.value : undefined;
+  if ((query && text === undefined) || ![0, 1, 3].includes(given.length))
     throw analysisError(node.at, USAGE);
   const times = given.map((value, at) => {
     const type = at < 2 ? TIMESTAMP : INTERVAL_DAY_SECOND;
@@ -31,7 +29,7 @@ export function promqlRelation(
     if (!canCoerce(value.type, type)) throw analysisError(node.at, USAGE);
     return coerce(value, type);
   });
-  const labels = analysis.lookup.promqlLabels?.(table, query.value) ?? [];
+  const labels = analysis.lookup.promqlLabels?.(table, text) ?? [];
   const taken = new Set<string>();
   // Labels are case-sensitive, and may be called `time` or `value`.
   const field = (name: string, type: SqlType): Field => {
@@ -47,7 +45,7 @@ export function promqlRelation(
       kind: 'promql',
       scan: analysis.scan(),
       table,
-      text: query.value,
+      text,
       times,
       labels,
       columns,

@@ -9,7 +9,9 @@
  *   dimensions = ARRAY['host']          primary_key = ARRAY['time', 'id']
  *   time_column = 'day'                 lookup = true
  *   append_only = true                  future_window = 7d
+ *   series_per_metric = 10000           series_per_job = 100000
  */
+
 import { ServiceError, validation } from '../../base/errors.ts';
 import {
   MAGNETIC_RETENTION_DAYS_DEFAULT,
@@ -17,6 +19,7 @@ import {
   MEMORY_RETENTION_HOURS_DEFAULT,
   MEMORY_RETENTION_HOURS_MAX,
 } from '../../base/limits/catalog.ts';
+import { PROMQL_SERIES_MAX } from '../../base/limits/promql.ts';
 import { FUTURE_DAYS_MAX } from '../../base/limits/write.ts';
 import type { Retention } from '../../catalog/api.ts';
 import { type Expression, type Property, parseExpression } from '../parse/api.ts';
@@ -37,6 +40,8 @@ export interface TableProperties {
   readonly isLookup?: boolean;
   readonly isAppendOnly?: boolean;
   readonly futureHours?: number;
+  readonly seriesPerMetric?: number;
+  readonly seriesPerJob?: number;
 }
 
 const DEFAULT_RETENTION: Retention = {
@@ -75,6 +80,8 @@ const READERS = {
   lookup: (property) => (property.value ? { isLookup: flagOf(property) === true } : {}),
   append_only: (property) => ({ isAppendOnly: flagOf(property) ?? false }),
   future_window: (property) => ({ futureHours: property.value ? countOf(property, AHEAD) : 0 }),
+  series_per_metric: (property) => ({ seriesPerMetric: limitOf(property) }),
+  series_per_job: (property) => ({ seriesPerJob: limitOf(property) }),
 } satisfies Record<string, (property: Property) => TableProperties>;
 
 type PropertyName = keyof typeof READERS;
@@ -166,7 +173,7 @@ function countOf(property: Property, { hours, max, expected }: Unit): number {
 }
 
 /** Returns NaN for anything but an interval. Months are rounded up to whole days. */
-function hoursOf(value: Expression | undefined): number {
+export function hoursOf(value: Expression | undefined): number {
   const node = value?.kind === 'string-literal' ? intervalIn(value.value) : value;
   if (node?.kind !== 'short-interval-literal' && node?.kind !== 'interval-literal') return NaN;
   const interval = node.kind === 'interval-literal' ? intervalLiteral(node) : shortInterval(node);
@@ -190,6 +197,14 @@ export function flagOf(property: Property): boolean | undefined {
   const { value } = property;
   if (value === undefined || value.kind === 'boolean-literal') return value?.value;
   throw invalid(property, 'true or false');
+}
+
+/** Returns 0 for DEFAULT, which is no limit. */
+function limitOf(property: Property): number {
+  const { value } = property;
+  const limit = value?.kind === 'integer-literal' ? Number(value.text) : 0;
+  if (value === undefined || (limit >= 1 && limit <= PROMQL_SERIES_MAX)) return limit;
+  throw invalid(property, `a whole number from 1 to ${PROMQL_SERIES_MAX}`);
 }
 
 function namesOf(property: Property): readonly string[] {

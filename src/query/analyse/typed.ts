@@ -239,7 +239,8 @@ export type Relation =
       readonly kind: 'promql';
       readonly scan: ScanId;
       readonly table: TableRef;
-      readonly text: string;
+      /** Undefined for series_counts(). */
+      readonly text: string | undefined;
       /** Constants: none, a time, or a start, an end and a step. */
       readonly times: readonly Expression[];
       readonly labels: readonly string[];

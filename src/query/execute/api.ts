@@ -44,6 +44,7 @@ export { type ValidatedStatement, validateStatement } from '../statements/valida
 export { workerPoolMetrics } from './run/metrics.ts';
 export { WorkerPool, type WorkerPoolOptions } from './run/worker-pool.ts';
 export { type QueryMetrics, queryMetrics } from './service/metrics.ts';
+export { metricsResponse } from './service/metrics-response.ts';
 export type { QueryInsights } from './service/query-insights.ts';
 export type { QueryResult } from './service/query-result.ts';
 export {

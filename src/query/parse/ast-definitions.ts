@@ -108,9 +108,14 @@ export interface CreateView extends Node<'create-view'> {
   readonly ifExists: 'fail' | 'keep' | 'replace';
   readonly comment: StringLiteral | undefined;
   readonly properties: readonly Property[];
-  readonly query: Query;
+  readonly query: Query | Downsample;
   /** The query as it was written. */
   readonly sql: string;
+}
+
+export interface Downsample extends Node<'downsample'> {
+  readonly table: QualifiedName;
+  readonly every: Expression;
 }
 
 export interface DropView extends Node<'drop-view'> {

@@ -230,7 +230,7 @@ export interface Unnest extends Node<'unnest'> {
   readonly ordinality: boolean;
 }
 
-/** An extension: promql(table, argument, …). */
+/** An extension: promql(table, argument, …), or without arguments series_counts(table). */
 export interface PromqlCall extends Node<'promql'> {
   readonly table: QualifiedName;
   readonly arguments: readonly Expression[];

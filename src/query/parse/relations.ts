@@ -136,18 +136,19 @@ function parsePrimary(cursor: Cursor): Relation {
     cursor.expectSymbol(')');
     return { kind: 'lateral', query, at };
   }
-  if (cursor.isWord('PROMQL') && cursor.isSymbol('(', 1)) return parsePromql(cursor);
+  if ((cursor.isWord('PROMQL') || cursor.isWord('SERIES_COUNTS')) && cursor.isSymbol('(', 1))
+    return parsePromql(cursor);
   if (!cursor.isIdentifier()) throw cursor.error('a table');
   return { kind: 'table', name: parseQualifiedName(cursor), at };
 }
 
 function parsePromql(cursor: Cursor): Relation {
-  const { at } = cursor.next();
+  const { at, word } = cursor.next();
   cursor.next();
   if (!cursor.isIdentifier()) throw cursor.error('a table, as in promql(metrics.prometheus, …)');
   const table = parseQualifiedName(cursor);
-  cursor.expectSymbol(',');
-  const args = cursor.list((item) => item.expression());
+  if (word === 'PROMQL') cursor.expectSymbol(',');
+  const args = word === 'PROMQL' ? cursor.list((item) => item.expression()) : [];
   cursor.expectSymbol(')');
   return { kind: 'promql', table, arguments: args, at };
 }

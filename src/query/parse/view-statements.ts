@@ -1,6 +1,6 @@
 /** Parses statements about views, in Trino's syntax. */
 import { quotedName } from '../../base/sql-quotes.ts';
-import type { AnyStatement, CreateView } from './ast-definitions.ts';
+import type { AnyStatement, CreateView, Downsample } from './ast-definitions.ts';
 import type { Cursor } from './cursor.ts';
 import {
   parseComment,
@@ -64,8 +64,17 @@ function parseCreateView(
   const properties = isMaterialized ? parseProperties(cursor) : [];
   cursor.expectWord('AS');
   const first = cursor.peek();
-  const query = cursor.query();
+  const query =
+    isMaterialized && cursor.isWord('DOWNSAMPLE') ? parseDownsample(cursor) : cursor.query();
   const ifExists = replaces ? 'replace' : keeps ? 'keep' : 'fail';
   const definition = { query, sql: cursor.textFrom(first), comment, properties };
   return { kind: 'create-view', table, isMaterialized, ifExists, ...definition, at };
+}
+
+/** DOWNSAMPLE table EVERY interval */
+function parseDownsample(cursor: Cursor): Downsample {
+  const { at } = cursor.next();
+  const table = parseQualifiedName(cursor);
+  cursor.expectWord('EVERY');
+  return { kind: 'downsample', table, every: cursor.expression(), at };
 }

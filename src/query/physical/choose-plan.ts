@@ -94,6 +94,7 @@ function promqlOf(planned: PlannedMetrics, choosing: Choosing): Promql {
   const { query, choices, resources } = choosing;
   const { lookup, nowNanos, metrics = [] } = query;
   const { engineBytesMax } = resources;
+  const waitingBytesMax = resources.thresholds.waitingSampleBytesMax;
   const scans = planned.scans.map(
     (own, selector) =>
       sentSelection(planned, selector, choosing) ??
@@ -103,7 +104,7 @@ function promqlOf(planned: PlannedMetrics, choosing: Choosing): Promql {
       })),
   );
   const bytesMax = engineBytesMax && engineBytesMax / metrics.length;
-  return { kind: 'promql', task: { ...planned, scans, bytesMax } };
+  return { kind: 'promql', task: { ...planned, scans, bytesMax, waitingBytesMax } };
 }
 
 /** Whether SQL would be faster at sorting this result, if it has many groups. */

@@ -5,15 +5,20 @@
  */
 
 import { floorDiv } from '../../base/arithmetic.ts';
+import type { DownsampledField } from '../../base/downsampling.ts';
 import { validation } from '../../base/errors.ts';
 import { PROMQL_SELECTORS_MAX } from '../../base/limits/promql.ts';
-import { NAME_LABEL, OTHER_LABELS } from '../../base/metric-names.ts';
+import { NAME_LABEL } from '../../base/metric-names.ts';
+import { floorMs, type MsRange } from '../../base/ms-ranges.ts';
+import { TableSchema } from '../../catalog/api.ts';
 import { isAmong, listedBy } from '../../operators/api.ts';
 import {
   acceptedValues,
+  cardinalityRequest,
   checkRange,
+  DOWNSAMPLED_FUNCTIONS,
+  fieldsColumn,
   isPlainLabel,
-  labelSources,
   type MetricMapping,
   type MetricsRequest,
   type MetricsTask,
@@ -22,6 +27,8 @@ import {
   type Selection,
   type Steps,
   type StoredMeasure,
+  TableMetrics,
+  tableOfSelector,
 } from '../../promql/api.ts';
 import type { ColumnRef } from '../analyse/api.ts';
 import { walk } from '../analyse/tree.ts';
@@ -32,6 +39,8 @@ import type { QueryPlan } from '../plan/plan-query.ts';
 import { columnName, type ScanPlan } from '../plan/scan-plan.ts';
 import type { CatalogLookup } from '../resolve/catalog-lookup.ts';
 import { type MetricTable, metricTables } from '../resolve/metric-tables.ts';
+import { type Resolution, resolutionsOf } from '../resolve/resolutions.ts';
+import { ListingPlan } from './plan-listing.ts';
 
 export interface SeriesScanPlan {
   readonly plan: ScanPlan;
@@ -40,7 +49,8 @@ export interface SeriesScanPlan {
   readonly isKey: (name: string) => boolean;
 }
 
-export interface PlannedMetrics extends Omit<MetricsTask, 'scans' | 'bytesMax'> {
+export interface PlannedMetrics
+  extends Omit<MetricsTask, 'scans' | 'bytesMax' | 'waitingBytesMax'> {
   readonly scans: readonly (readonly SeriesScanPlan[])[];
 }
 
@@ -62,11 +72,16 @@ export function planPromqlCalls(
   });
   const planner = new MetricsPlanner(
     lookup,
+    context.nowNanos,
     Math.max(0, ...calls.keys(), ...scans.map(({ scan }) => scan)),
   );
   return [...calls.values()].map((call) => {
     const { scan: scanId, table, labels, columns } = call;
-    const planned = planner.plan({ table, ...queryRequest(call.text, stepsOf(call, context)) });
+    const steps = stepsOf(call, context);
+    const request =
+      call.text === undefined ? cardinalityRequest(steps.endMs) : queryRequest(call.text, steps);
+    // The rows of SQL could not say that they are estimates.
+    const planned = planner.plan({ table, ...request }, false);
     return { ...planned, rows: { scanId, labels, names: columns.map(({ id }) => columnName(id)) } };
   });
 }
@@ -85,54 +100,95 @@ function stepsOf({ times }: RelationOf<'promql'>, context: PlanContext): Steps {
   return { startMs, endMs, stepMs };
 }
 
+/** Some times of a table, a marker table or a downsampled view. */
+interface Part extends MetricTable {
+  readonly times: MsRange;
+  readonly binMs?: number;
+}
+
 export class MetricsPlanner {
   readonly #lookup: CatalogLookup;
+  readonly #nowMs: number;
   #lastScan: number;
   #selectors = 0;
 
-  constructor(lookup: CatalogLookup, lastScan = 0) {
+  constructor(lookup: CatalogLookup, nowNanos: bigint, lastScan = 0) {
     this.#lookup = lookup;
+    this.#nowMs = floorMs(nowNanos);
     this.#lastScan = lastScan;
   }
 
-  /** The caller must have been authorized to read the table. */
-  plan(request: MetricsRequest): PlannedMetrics {
-    const { table: name, output, selections } = request;
-    this.#selectors += selections.length;
+  plan(request: MetricsRequest, mayEstimate = true): PlannedMetrics {
+    const { output } = request;
+    this.#selectors += request.selections.length;
     if (this.#selectors > PROMQL_SELECTORS_MAX)
       throw validation(`A query can have at most ${PROMQL_SELECTORS_MAX} series selectors.`);
-    const tables = metricTables(this.#lookup, name, output.kind !== 'remote-read');
-    const isListing = output.kind !== 'query' && output.kind !== 'remote-read';
-    const known = new Set<string>();
-    const scans = selections.map((selection) =>
-      tables.flatMap((table) => {
-        const selected = table.metrics.select(selection.matchers);
-        const isWhole = isListing && selection.matchers.length === 0;
-        const measures = isWhole ? unlisted(table, output, known) : selected;
-        return measures.length === 0 ? [] : this.#scan(table, measures, selection, isListing);
-      }),
-    );
-    if (output.kind === 'query')
-      checkTargetInfo(
-        tables,
-        selections.filter((_, at) => scans[at]!.length === 0),
-      );
-    const isMissing = tables.length === 0 && selections.length > 0;
+    const listing = ListingPlan.of(output);
+    const needsKeysOnly = listing !== undefined || output.kind === 'cardinality';
+    const warnings = new Set<string>();
+    const scans: SeriesScanPlan[][] = [];
+    const selections = request.selections.map((written) => {
+      const { table, matchers } = tableOfSelector(written.matchers, request.table);
+      const selection = { ...written, matchers };
+      const parts = written.given
+        ? []
+        : this.#partsOf({ ...request, table }, selection, mayEstimate, warnings);
+      const own = parts.flatMap((part) => {
+        const selected = measuresOf(part, selection);
+        const measures = listing?.unlisted(part.metrics, selected, selection) ?? selected;
+        return measures.length === 0
+          ? []
+          : { part, scan: this.#scan(part, measures, selection, needsKeysOnly) };
+      });
+      if (output.kind === 'query' && own.length === 0) checkTargetInfo(parts, selection);
+      scans.push(own.map(({ scan }) => scan));
+      return { ...selection, binMs: Math.max(0, ...own.map(({ part }) => part.binMs ?? 0)) };
+    });
     return {
       ...request,
-      output: isListing ? { ...output, known: [...known] } : output,
+      selections,
+      output: listing?.output ?? output,
       scans,
-      warnings: isMissing ? [`The table ${name.database}.${name.table} does not exist.`] : [],
+      warnings: [...warnings],
     };
   }
 
+  #partsOf(
+    { table: name, output, binMsMax = Infinity }: MetricsRequest,
+    selection: Selection,
+    mayEstimate: boolean,
+    warnings: Set<string>,
+  ): readonly Part[] {
+    const { fromMs, toMs, windows } = selection;
+    const tables = metricTables(this.#lookup, name, output.kind !== 'remote-read');
+    const raw = tables.map((table): Part => ({ ...table, times: [fromMs, toMs + 1] }));
+    const [entry, own] = [this.#lookup.entry(name), raw.at(-1)!];
+    if (entry === undefined)
+      warnings.add(`The table ${name.database}.${name.table} does not exist.`);
+    if (entry?.dependents === undefined || output.kind === 'remote-read') return raw;
+    if (output.kind === 'downsample') return [partOf(own, { ...own, includesExpired: true })];
+    const all = resolutionsOf(this.#lookup, entry, selection, {
+      nowMs: this.#nowMs,
+      binMsMax,
+      mayEstimate,
+    });
+    if (windows === undefined || DOWNSAMPLED_FUNCTIONS.has(windows.name))
+      return [...raw.slice(0, -1), ...all.map((each) => partOf(own, each))];
+    if (all.some(({ view }) => view))
+      warnings.add(
+        `${windows.name}() needs raw samples, and those of the earliest times have expired.`,
+      );
+    return raw;
+  }
+
   #scan(
-    { name: table, metrics }: MetricTable,
+    { name: table, metrics, times }: Part,
     measures: readonly StoredMeasure[],
-    { matchers, fromMs, toMs }: Selection,
-    isListing: boolean,
+    { matchers }: Selection,
+    needsKeysOnly: boolean,
   ): SeriesScanPlan {
     const columns = [...new Set([...new Set(measures.map((each) => each.columns))].flat())];
+    const stored = columns.flatMap((column) => [column, ...(column.companions ?? [])]);
     const isSingle = columns.every(({ name }) => metrics.schema.column(name)?.kind !== 'multi');
     const filters = narrowingOf(metrics, measures, matchers);
     const names =
@@ -145,7 +201,7 @@ export class MetricsPlanner {
     const plan: ScanPlan = {
       scan: ++this.#lastScan,
       table,
-      columns: columns.map(({ name, type: kind }, id) => {
+      columns: stored.map(({ name, type: kind }, id) => {
         return {
           name,
           column: { id, type: { kind } },
@@ -153,20 +209,52 @@ export class MetricsPlanner {
         };
       }),
       pruning: {
-        time: { from: nanosOf(fromMs), until: nanosOf(toMs + 1) },
+        time: { from: nanosOf(times[0]), until: nanosOf(times[1]) },
         seriesFilters: names ? [isAmong(keyRef('measure_name'), names), ...lists] : lists,
         rowFilters: [],
       },
       seriesFilters: filters.filter((filter) => listedBy(filter) === undefined),
       // The last row of a multi-measure series may lack some of its metrics.
-      ...(isListing && isSingle && { lastRows: true }),
+      ...(needsKeysOnly && isSingle && { lastRows: true }),
     };
     const otlp = new Map(
       measures.flatMap(({ name, otlp: names }) => (names ? [[name, names]] : [])),
     );
     const isKey = (name: string) => isPlainLabel(metrics, measures, name);
-    return { plan, isKey, mapping: { columns, otlp, isTranslated: metrics.isTranslated } };
+    const columnsByMeasure = measures.some((each) => each.columns.length < columns.length)
+      ? new Map(measures.map((each) => [each.name, each.columns]))
+      : undefined;
+    const { isTranslated, renamed } = metrics;
+    return { plan, isKey, mapping: { columns, columnsByMeasure, otlp, isTranslated, renamed } };
   }
+}
+
+function partOf(table: Part, { times, view, includesExpired }: Resolution): Part {
+  if (view === undefined)
+    return {
+      ...table,
+      name: { ...table.name, ...(includesExpired && { includesExpired }) },
+      times,
+    };
+  const metrics = TableMetrics.of(view.schema, TableSchema.empty);
+  return {
+    name: { database: view.database, table: view.name },
+    metrics,
+    times,
+    binMs: view.materialization.binMs,
+  };
+}
+
+function measuresOf(
+  { metrics, binMs }: Part,
+  { matchers, windows }: Selection,
+): readonly StoredMeasure[] {
+  const measures = metrics.select(matchers);
+  if (binMs === undefined || measures[0] === undefined) return measures;
+  const used = windows && DOWNSAMPLED_FUNCTIONS.get(windows.name);
+  const fields: DownsampledField[] = used ? [used.field, 'samples'] : ['value'];
+  const columns = [fieldsColumn(measures[0], used?.readsResets ? [...fields, 'resets'] : fields)];
+  return measures.map((measure) => ({ ...measure, columns }));
 }
 
 function keyRef(kind: 'dimension' | 'measure_name', name: string = kind): ColumnRef {
@@ -174,11 +262,9 @@ function keyRef(kind: 'dimension' | 'measure_name', name: string = kind): Column
 }
 
 /** A join with the metric in which Prometheus keeps the attributes of resources would be empty. */
-function checkTargetInfo(tables: readonly MetricTable[], unmatched: readonly Selection[]): void {
-  const isNamed = unmatched.some(({ matchers }) =>
-    matchers.some(
-      (each) => each.name === NAME_LABEL && acceptedValues(each)?.includes('target_info'),
-    ),
+function checkTargetInfo(tables: readonly MetricTable[], { matchers }: Selection): void {
+  const isNamed = matchers.some(
+    (each) => each.name === NAME_LABEL && acceptedValues(each)?.includes('target_info'),
   );
   if (!isNamed || !tables.some(({ metrics }) => metrics.measures.some(({ otlp }) => otlp))) return;
   throw validation(
@@ -189,31 +275,4 @@ function checkTargetInfo(tables: readonly MetricTable[], unmatched: readonly Sel
 
 function nanosOf(ms: number): bigint {
   return BigInt(Math.max(-TIME_MS_MAX, Math.min(TIME_MS_MAX, ms))) * NANOS_PER_MS;
-}
-
-/**
- * Adds what the catalog contributes to a listing without matchers, whatever its time range, as
- * Prometheus's API allows. Returns the measures whose series have to be read.
- */
-function unlisted(
-  { metrics }: MetricTable,
-  { label }: { readonly label?: string },
-  known: Set<string>,
-): readonly StoredMeasure[] {
-  // The catalog does not know which columns belong to which multi-measure name.
-  const multi = metrics.measures.filter(({ columns }) => columns[0]?.suffix);
-  const ambiguous = new Set(multi.length > 1 ? multi : []);
-  return metrics.measures.filter((measure) => {
-    const { stems, columns, otlp } = measure;
-    if (label === NAME_LABEL) {
-      if (stems === undefined || ambiguous.has(measure)) return true;
-      for (const stem of stems) for (const { suffix } of columns) known.add(stem + suffix);
-      return false;
-    }
-    const labels = labelSources(metrics, [measure]);
-    if (labels.has(OTHER_LABELS)) return true;
-    if (label !== undefined) return labels.has(label);
-    for (const name of otlp ? [] : [NAME_LABEL, ...labels.keys()]) known.add(name);
-    return otlp !== undefined;
-  });
 }

@@ -14,6 +14,9 @@ import { zoneName } from '../../base/time/zones.ts';
 import { EPOCH_BIN, gridOfCall } from '../analyse/functions/bin.ts';
 import { type Constants, constantsFor } from '../analyse/functions/overload.ts';
 import type { Expression, ExpressionOf, LiteralValue } from '../analyse/typed.ts';
+import { readDate } from '../functions/date-pattern.ts';
+import { jodaPattern } from '../functions/date-pattern-joda.ts';
+import { mysqlPattern } from '../functions/date-pattern-mysql.ts';
 import { attempt, parseIsoTimestamp, parseTimestamp } from '../functions/parse-time.ts';
 import { addInZone, truncateInZone } from '../functions/zoned-functions.ts';
 
@@ -37,7 +40,7 @@ export function fold(expression: Expression, constants: Constants): Constant | u
     case 'cast':
       return foldCast(expression, constants);
     case 'operation':
-      return foldOperation(expression, constants);
+      return (expression.type.kind === 'date' ? foldDate : foldOperation)(expression, constants);
     case 'call':
       return foldCall(expression, constants);
     default:
@@ -87,6 +90,26 @@ function foldOperation(
   const value = computed(operator, a, b, isWhole);
   const bits = type.kind === 'integer' ? 32 : 64;
   return value !== undefined && BigInt.asIntN(bits, value) === value ? value : undefined;
+}
+
+function foldDate(
+  { operator, operands: [left, right] }: ExpressionOf<'operation'>,
+  constants: Constants,
+): number | undefined {
+  const days = left?.type.kind === 'date' ? fold(left, constants) : undefined;
+  const length = right && fold(right, constants);
+  if (typeof days !== 'number' || (operator !== '+' && operator !== '-')) return undefined;
+  const sign = operator === '+' ? 1 : -1;
+  if (typeof length === 'number') return attempt(() => addMonthsToDays(days, sign * length));
+  const isWhole = typeof length === 'bigint' && length % NANOS_PER_DAY === 0n;
+  return isWhole ? days + sign * Number(length / NANOS_PER_DAY) : undefined;
+}
+
+/** The product is rounded to a double, as in the engine. */
+function foldSeconds(seconds: Expression, constants: Constants): bigint | undefined {
+  const value = fold(seconds.kind === 'cast' ? seconds.value : seconds, constants);
+  const nanos = typeof value === 'string' ? Number.NaN : Number(value) * 1e9;
+  return Number.isInteger(nanos) ? inRange(BigInt(nanos)) : undefined;
 }
 
 function computed(operator: string, a: bigint, b: bigint, isWhole: boolean): bigint | undefined {
@@ -161,6 +184,11 @@ function foldCall(
       return args[0] && foldTime(args[0], constants)?.instant;
     case 'from_milliseconds':
       return foldScaled(args[0], 1_000_000n, constants);
+    case 'from_unixtime':
+      return type.kind === 'timestamp' ? foldSeconds(args[0]!, constants) : undefined;
+    case 'date_parse':
+    case 'parse_datetime':
+      return type.kind === 'timestamp' ? foldParsed(overload.name, args, constants) : undefined;
     case 'from_iso8601_timestamp': {
       const text = args[0] && fold(args[0], constants);
       return typeof text === 'string' ? attempt(() => parseIsoTimestamp(text)) : undefined;
@@ -173,6 +201,14 @@ function foldCall(
     default:
       return undefined;
   }
+}
+
+function foldParsed(name: string, args: readonly Expression[], constants: Constants) {
+  const [text, format] = args.map((each) => foldToText(each, constants));
+  if (text === undefined || format === undefined) return undefined;
+  return attempt(() =>
+    readDate((name === 'date_parse' ? mysqlPattern : jodaPattern)(format), text),
+  );
 }
 
 /** Returns the grid of a call of bin() with these arguments, if it is constant and has a width. */

@@ -81,7 +81,7 @@ function describeRelation(relation: Relation, names: ColumnNames): string {
     case 'cte-scan':
       return `Read query ${relation.cte}`;
     case 'promql':
-      return `PromQL ${relation.table.database}.${relation.table.table}: ${relation.text}`;
+      return `PromQL ${relation.table.database}.${relation.table.table}: ${relation.text ?? 'counts of series'}`;
     case 'values':
       return `Values ${relation.rows.length} rows`;
     case 'distinct':

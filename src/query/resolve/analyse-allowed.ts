@@ -105,6 +105,9 @@ function authorizeView({ table: { ref }, change }: AlteredTable, lookup: Catalog
   if (change.kind === 'drop-view') lookup.use('timestream:DeleteTable', tableResource(ref));
   if (change.kind !== 'create-view') return;
   lookup.use('timestream:CreateTable', tableResource(ref));
+  // The readers of the source will see its rows.
+  if (change.materialized?.isDownsampled)
+    lookup.use('timestream:UpdateTable', tableResource(change.materialized.source));
   if (change.ifExists !== 'replace') return;
   lookup.use('timestream:UpdateTable', tableResource(ref));
   const replaced = lookup.entry(ref);

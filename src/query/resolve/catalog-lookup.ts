@@ -10,6 +10,7 @@ import { ARRIVAL_COLUMN_ID, HIDDEN_COLUMNS } from '../../base/hidden-columns.ts'
 import { SLOT_DIMENSION } from '../../base/names.ts';
 import {
   type AccountState,
+  isDownsampled,
   isMaterialized,
   kindOfTable,
   type SchemaColumn,
@@ -119,7 +120,7 @@ export class CatalogLookup implements SchemaLookup {
       return query && { query };
     }
     const view = this.entry({ database, table })?.view && this.#authorized({ database, table });
-    if (view === undefined) return undefined;
+    if (view === undefined || isDownsampled(view)) return undefined;
     if (isMaterialized(view)) return this.views.materialized(view, this.stepOn !== undefined);
     const tables: SchemaLookup = {
       database: (name) => this.database(name),
@@ -137,7 +138,7 @@ export class CatalogLookup implements SchemaLookup {
     if (kindOfTable(entry) === 'view' && this.#viewsAs !== 'query') {
       throw validation(`${database}.${table} is a view, and this statement needs a table.`);
     }
-    if (entry.view !== undefined && this.#viewsAs !== 'stored')
+    if (entry.view !== undefined && !isDownsampled(entry) && this.#viewsAs !== 'stored')
       return { ref, columns: declaredColumns(entry) };
     const { schema } = entry;
     const columns = fieldsOf(schema);
@@ -154,9 +155,9 @@ export class CatalogLookup implements SchemaLookup {
     };
   }
 
-  promqlLabels(table: TableRef, expression: string): readonly string[] {
+  promqlLabels(table: TableRef, expression: string | undefined): readonly string[] {
     this.usesPromql = true;
-    return promqlLabels(this, table, expression);
+    return expression === undefined ? ['kind', 'name'] : promqlLabels(this, table, expression);
   }
 
   #authorized(ref: TableRef): TableEntry | undefined {

@@ -1,4 +1,5 @@
 /** Finds the tables that have the samples of a table's metrics. */
+import { type Action, tableResource } from '../../base/caller.ts';
 import { validation } from '../../base/errors.ts';
 import { markersOf, NAME_LABEL } from '../../base/metric-names.ts';
 import type { TableEntry } from '../../catalog/api.ts';
@@ -8,6 +9,7 @@ import {
   parsePromql,
   resultLabels,
   TableMetrics,
+  tableOfSelector,
 } from '../../promql/api.ts';
 import type { TableRef } from '../analyse/schema-lookup.ts';
 
@@ -18,19 +20,21 @@ export interface MetricTable {
 
 interface Tables {
   entry(name: TableRef): TableEntry | undefined;
+  use(action: Action, resource: string): void;
 }
 
-/** Returns the marker table and then the table itself, as far as they exist. */
+/** Returns the marker table and then the table itself, as far as they exist and the caller may read them. */
 export function metricTables(
   tables: Tables,
   name: TableRef,
   isTranslated = true,
 ): readonly MetricTable[] {
+  tables.use('timestream:Select', tableResource(name));
   const owner = tables.entry(name);
   if (owner === undefined) return [];
   if (owner.view !== undefined || owner.schema.traits?.isLookup) {
     const what = `${name.database}.${name.table} is ${owner.view ? 'a view' : 'a lookup table'}`;
-    const reader = isTranslated ? 'PromQL' : 'remote read';
+    const reader = isTranslated ? 'this function' : 'remote read';
     throw validation(`${what}, and ${reader} needs a table${owner.view ? '' : ' with times'}.`);
   }
   return [markersOf(name), name].flatMap((each) => {
@@ -46,10 +50,12 @@ export function promqlLabels(tables: Tables, name: TableRef, text: string): read
   const root = parsePromql(text);
   if (!isNumeric(root))
     throw validation(`promql() needs a scalar or an instant vector, not a ${root.type}.`);
-  const all = metricTables(tables, name);
-  const labels = resultLabels(root, (matchers) => [
-    NAME_LABEL,
-    ...all.flatMap(({ metrics }) => [...labelSources(metrics, metrics.select(matchers)).keys()]),
-  ]);
+  const labels = resultLabels(root, (all) => {
+    const { table, matchers } = tableOfSelector(all, name);
+    const sources = metricTables(tables, table).map(({ metrics }) =>
+      labelSources(metrics, metrics.select(matchers)),
+    );
+    return [NAME_LABEL, ...sources.flatMap((each) => [...each.keys()])];
+  });
   return [...new Set(labels)].sort();
 }

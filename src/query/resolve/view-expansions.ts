@@ -60,11 +60,19 @@ export class ViewExpansions {
     };
   }
 
+  /** Fixes which bins of the view the statement takes from its source. */
+  planned(view: MaterializedView): PlannedView {
+    const known = this.#planned.find((each) => each.view === view);
+    if (known !== undefined) return known;
+    if (!this.#all.includes(view)) this.#count(view);
+    const scans = unionOf(liveBins(this.#state, view), VIEW_SCANS_MAX);
+    this.#planned.push({ view, scans, live: withoutAll(scans, finalBins(view.materialization)) });
+    return this.#planned.at(-1)!;
+  }
+
   materialized(view: MaterializedView, includesExpired: boolean): ExpandedView {
     this.#count(view);
-    const scans = unionOf(liveBins(this.#state, view), VIEW_SCANS_MAX);
-    const planned = { view, scans, live: withoutAll(scans, finalBins(view.materialization)) };
-    this.#planned.push(planned);
+    const planned = this.planned(view);
     const { source: id, sourceColumns } = view.materialization;
     const source = this.#state.tables.get(id);
     const isOwn = (database: string, table: string) =>

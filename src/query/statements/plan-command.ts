@@ -81,6 +81,7 @@ export function alterStatement(
 function asExtension(change: AlterTable['change'], existing: TableEntry | undefined) {
   const before = existing?.materialization && existing.view?.sql;
   if (change.kind !== 'create-view' || !change.materialized || !before) return change;
+  if (change.materialized.isDownsampled || existing.materialization?.isDownsampled) return change;
   if (!isExtensionOf(change.sql, before)) return change;
   return { ...change, materialized: { ...change.materialized, extends: before } };
 }

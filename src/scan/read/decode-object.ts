@@ -299,9 +299,27 @@ interface Extract {
  */
 export async function extractRows(
   files: Files,
-  { resident: object, rows: request }: Pick<ObjectSplit, 'resident' | 'rows'>,
-  { hasVersions = false, seriesFilters = [], seriesMax = Infinity, ...options }: ExtractOptions,
+  split: Pick<ObjectSplit, 'resident' | 'rows'>,
+  { hasVersions = false, ...options }: ExtractOptions,
 ): Promise<ReturnType<SealedTile['open']> | undefined> {
+  const { resident: object, rows: request } = split;
+  const located = await locateSeries(files, split, options);
+  if (located === undefined) return undefined;
+  const { series, stretches } = located;
+  const rows = sumOf(stretches, ({ from, until }) => until - from);
+  const bytes = cachedBytes({ rows, columns: object.columns });
+  const tile = new SealedTile(object.table, object.columns, { bytes });
+  tile.begin(series);
+  await fillTile(tile, object, { ...files, stretches, hasVersions, signal: options.signal });
+  return tile.open(request);
+}
+
+/** Finds the rows that extractRows() decodes. Some may lie outside the requested times. */
+export async function locateSeries(
+  files: Files,
+  { resident: object, rows: request }: Pick<ObjectSplit, 'resident' | 'rows'>,
+  { seriesFilters = [], seriesMax = Infinity }: ExtractOptions,
+): Promise<SeriesRanges | undefined> {
   const { summaries, fetch } = files;
   const found = await summaries.read(object.base ?? object, { columns: [], fetch }, (summary) => {
     if (summary === undefined) return undefined;
@@ -310,14 +328,7 @@ export async function extractRows(
   });
   const filters = [...requestedSeriesFilters(request), ...seriesFilters];
   const extract = found ?? (await seriesInKeys(object, { filters, seriesMax }, files));
-  if (extract === undefined) return undefined;
-  const { series, stretches } = await withoutDeletedRows(extract, object, files);
-  const rows = sumOf(stretches, ({ from, until }) => until - from);
-  const bytes = cachedBytes({ rows, columns: object.columns });
-  const tile = new SealedTile(object.table, object.columns, { bytes });
-  tile.begin(series);
-  await fillTile(tile, object, { ...files, stretches, hasVersions, signal: options.signal });
-  return tile.open(request);
+  return extract && (await withoutDeletedRows(extract, object, files));
 }
 
 /**

@@ -214,7 +214,11 @@ function startRivalScheduler({ member, parts }: StartedMember): void {
     } as unknown as Catalog,
     ingest: writing.ingest,
     notifications: writing.notifications,
-    viewObjects: { write: () => Promise.resolve(), retire: () => {} },
+    viewObjects: {
+      write: () => Promise.resolve(),
+      writeSeries: () => Promise.resolve(),
+      retire: () => {},
+    },
     queries,
     isOurs: () => true,
     creatorOf: () => OWNER,

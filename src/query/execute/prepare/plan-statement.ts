@@ -174,7 +174,7 @@ function planMetricsRequest(request: MetricsRequest, lookup: CatalogLookup, nowN
     explained: undefined,
     times: NO_TIMES,
   };
-  return withMetrics(empty, [new MetricsPlanner(lookup).plan(request)]);
+  return withMetrics(empty, [new MetricsPlanner(lookup, nowNanos).plan(request)]);
 }
 
 function withMetrics(planned: PlannedQuery, metrics: readonly PlannedMetrics[]): PlannedQuery {

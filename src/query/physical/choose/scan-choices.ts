@@ -162,7 +162,9 @@ export class ScanChoices {
     const files = objectsOf(sources);
     if (files.length > 0 && !scanned.needsLastRowsOnly)
       this.#caches.requestSeries(scanned, kindsOf(sources).objects);
-    const splits = this.#splits(scanned).all(sources);
+    // Files are fetched ahead in the order in which they will be read.
+    const objects = sources.objects.toSorted((a, b) => Number(a.minTime - b.minTime));
+    const splits = this.#splits(scanned).all({ ...sources, objects });
     return {
       dimensions: this.#statistics.table(scanned.table.id).schema.dimensions,
       input: { kind: 'scan', scanId, splits, filter: { ...NO_FILTER, seriesFilters }, columns: [] },

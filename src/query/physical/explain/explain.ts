@@ -89,7 +89,9 @@ function scanLine(report: ScanReport): string {
       : [`divided into ${localFragments} fragments for the query workers`]),
     `${hotSeries} hot series, ${rows} rows, ${bytes} bytes`,
   ];
-  return `${way} ${plan.scan}: ${facts.join('; ')}${prunedBy(plan)}`;
+  // The scans of selectors are not among the relations above.
+  const table = plan.seriesFilters ? ` of ${plan.table.database}.${plan.table.table}` : '';
+  return `${way} ${plan.scan}${table}: ${facts.join('; ')}${prunedBy(plan)}`;
 }
 
 /** Names the tiles that are read, such as ` (3-7, 9)`; empty if all are. */

@@ -1,6 +1,7 @@
 /** Has other processes compute the large aggregations of a PromQL query, each for some series. */
 import {
   NO_FILTER,
+  rowsOf,
   type Scan,
   type SeriesFilter,
   type Subtree,
@@ -31,11 +32,17 @@ export function dividedSelection(
 ): { readonly largest: SizedScan; readonly id: number } | undefined {
   for (const selector of planned ? aggregationsOf(planned).keys() : []) {
     const plans = planned!.scans[selector]!;
-    const largest = scans.find(({ scanned }) => scanned.plan.scan === plans[0]?.plan.scan);
+    const [largest] = scans
+      .filter(({ scanned }) => plans.some(({ plan }) => plan.scan === scanned.plan.scan))
+      .sort(largestFirst);
     const id = largest && keyOf(largest, plans, resources);
     if (largest && id !== undefined) return { largest, id };
   }
   return undefined;
+}
+
+function largestFirst(a: SizedScan, b: SizedScan): number {
+  return rowsOf(b.objects) - rowsOf(a.objects);
 }
 
 /** Prefers the order of the objects' rows, among the dimensions with a value for each process. */
@@ -68,7 +75,7 @@ export function sentSelection(
   const open = plans.map(({ plan }) =>
     choices.open(new ScannedTable(plan, query.lookup, query.nowNanos)),
   );
-  const scans = open.map(dividedScan);
+  const scans = open.map(dividedScan).sort(largestFirst);
   const keyId = areWorthSending(open, resources) ? keyOf(scans[0]!, plans, resources) : undefined;
   if (keyId === undefined) return undefined;
   const tableOf = ({ scanned }: SizedScan) => statistics.table(scanned.table.id);
@@ -78,11 +85,12 @@ export function sentSelection(
   const task: PartialTask = {
     ...planned,
     output: { ...planned.output, root },
-    scans: scans.map((scan, at) => ({
-      ...plans[at]!.mapping,
+    scans: scans.map((scan) => ({
+      ...plans.find(({ plan }) => plan.scan === scan.scanned.plan.scan)!.mapping,
       dimensions: tableOf(scan).schema.dimensions,
     })),
     bytesMax: resources.engineBytesMax,
+    waitingBytesMax: resources.thresholds.waitingSampleBytesMax,
   };
   const { groupsBytesMax } = resources.sharing!;
   const portions = portionsByKey(scans, (scan) => ({ id: idIn(scan), sample }), resources);

@@ -28,6 +28,7 @@ import { metricList } from '../../../promql/api.ts';
 import { CATALOG } from '../../analyse/api.ts';
 import { type Expression, parseStatement, type Query } from '../../parse/api.ts';
 import { EMPTY_JDBC_VIEWS } from './empty-jdbc-views.ts';
+import { SERIES_COLUMNS, seriesRelation } from './series-view.ts';
 import { progressOf } from './view-progress.ts';
 import { warningOf } from './view-warning.ts';
 
@@ -41,6 +42,7 @@ type ViewSource =
   | 'materialized'
   | 'deleted'
   | 'metrics'
+  | 'series'
   | 'columns'
   | 'types'
   | 'table types'
@@ -66,6 +68,7 @@ const LISTS: Readonly<Record<ViewSource, readonly string[]>> = {
   deleted: ['schema', 'table', 'kind', 'deleted_at'],
   columns: ['schema', 'table', 'column', 'type', 'position', 'comment'],
   metrics: ['schema', 'table', 'measure', 'metric', 'type', 'labels'],
+  series: ['schema', 'table', 'kind', 'name', 'value'],
   types: ['type'],
   'table types': ['type'],
   nothing: [],
@@ -129,6 +132,7 @@ const VIEWS: Readonly<Record<string, readonly [ViewSource, Readonly<Record<strin
       view_definition: '"sql"',
     },
   ],
+  'system.metadata.series': ['series', SERIES_COLUMNS],
   'system.metadata.catalogs': [
     'catalog',
     { catalog_name: '"catalog"', connector_id: '"catalog"', connector_name: '"catalog"' },
@@ -320,6 +324,7 @@ function from(source: ViewSource, rows: readonly (readonly string[])[]): string 
     const nulls = names.map((name) => `${NAME} AS ${name}`);
     return `FROM (SELECT ${[...nulls, '1 AS "nothing"'].join(', ')}) WHERE false`;
   }
+  if (source === 'series') return `FROM ${seriesRelation(rows)}`;
   const lists = names.map((_, at) => {
     const texts = rows.map((row) => (row[at] ?? '').replaceAll(SEPARATOR, ''));
     return `split(${quotedText(texts.join(SEPARATOR))}, '${SEPARATOR}')`;
@@ -372,6 +377,14 @@ function rowsOf(
         : [],
     );
   }
+  if (source === 'series') {
+    return tables
+      .filter(({ view, schema }) => !view && !schema.traits?.isLookup)
+      .filter(({ database, name: table }) =>
+        may(reader, 'timestream:Select', tableResource({ database, table })),
+      )
+      .map(({ database, name }) => [database, name]);
+  }
   if (source === 'views') {
     return tables.flatMap(({ database, name, view, materialization }) =>
       view && !materialization ? [[database, name, view.sql]] : [],
@@ -394,7 +407,7 @@ function rowsOf(
   }
   let chars = 0;
   return tables.flatMap(({ database, name: table, schema, view }) =>
-    (view?.columns ?? shownColumns(schema)).map(({ name, type }, at) => {
+    (view?.columns.length ? view.columns : shownColumns(schema)).map(({ name, type }, at) => {
       const comment = schema.commentOn(name === schema.traits?.timeName ? 'time' : name) ?? '';
       const displayed = type.replace(/^timestamp/, '$&(9)');
       const row = [database, table, name, displayed, String(at + 1), comment];

@@ -3,7 +3,9 @@
  * implements it, because a mutation replaces the objects of tiles; query workers find the affected
  * rows in each object.
  */
+
 import type { Caller } from '../../../base/caller.ts';
+import type { DownsampledSeries } from '../../../base/downsampling.ts';
 import type { AlterTable, ReadSet, RefreshCommitted, TableEntry } from '../../../catalog/api.ts';
 import type { TileObject } from '../../../tiles/api.ts';
 import type { ResultRow } from '../../results/encoding/typed-values.ts';
@@ -52,6 +54,12 @@ export interface ViewObjects {
   write(
     view: TableEntry,
     rows: readonly ResultRow[],
+    onWritten: (objects: readonly TileObject[]) => void,
+  ): Promise<void>;
+  /** The same for a downsampled view, whose schema it extends. */
+  writeSeries(
+    view: TableEntry,
+    series: readonly DownsampledSeries[],
     onWritten: (objects: readonly TileObject[]) => void,
   ): Promise<void>;
   retire(objects: readonly TileObject[]): void;

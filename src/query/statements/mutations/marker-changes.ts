@@ -2,6 +2,7 @@
  * A statement that deletes, restores or relabels samples does the same to their markers
  * (base/metric-names.ts). Markers have no measures, so one that reads or sets a measure does not.
  */
+
 import { validation } from '../../../base/errors.ts';
 import { markersOf } from '../../../base/metric-names.ts';
 import { quotedName } from '../../../base/sql-quotes.ts';
@@ -9,6 +10,8 @@ import type { AnalysedChange, NamedChange, Relation, TableRef } from '../../anal
 import { literal } from '../../analyse/build.ts';
 import type { ColumnRef } from '../../analyse/schema-lookup.ts';
 import { mapInputs } from '../../analyse/tree.ts';
+import type { ScanColumn } from '../../analyse/typed.ts';
+import { columnOf } from '../../plan/new-expressions.ts';
 import type { CatalogLookup } from '../../resolve/catalog-lookup.ts';
 import type { Mutation } from './plan-mutation.ts';
 
@@ -30,11 +33,15 @@ export function changeOfMarkers(
   }
   if (steps.some((step) => step.kind !== 'check' && step.columns.length > 0)) return undefined;
 
-  const isShared = ({ kind, name }: ColumnRef) =>
-    kind === 'time' || kind === 'measure_name' || schema.dimensionId(name) !== undefined;
+  const { formerNames } = lookup.entry(change.table)!.schema;
+  const namesOf = ({ kind, name }: ColumnRef): readonly string[] =>
+    kind === 'time' || kind === 'measure_name'
+      ? [name]
+      : schema.dimensions.filter((each) => (formerNames.get(each) ?? each) === name);
+  const isShared = (column: ColumnRef) => namesOf(column).includes(column.name);
   const missing = change.values.find(({ measure }) => !isShared(measure))?.measure.name;
   if (missing === undefined)
-    return { ...change, table, rows: scanning(table, change.rows, isShared) };
+    return { ...change, table, rows: scanning(table, change.rows, namesOf) };
   throw validation(
     `The markers of this table have to move with their series, and lack the dimension '${missing}'. ` +
       `First run: ALTER TABLE ${sqlName(table)} ADD COLUMN ${quotedName(missing)} varchar WITH (dimension = true)`,
@@ -53,12 +60,30 @@ function sqlName({ database, table }: TableRef): string {
   return `${quotedName(database)}.${quotedName(table)}`;
 }
 
-/** Redirects the scan to another table. Columns that this one does not have are NULL. */
-function scanning(table: TableRef, rows: Relation, has: (column: ColumnRef) => boolean): Relation {
-  if (rows.kind !== 'scan') return mapInputs(rows, (input) => scanning(table, input, has));
-  const columns = rows.columns.filter(({ source }) => has(source));
-  const additions = rows.columns
-    .filter(({ source }) => !has(source))
-    .map(({ column }) => ({ column, expression: literal(null, column.type) }));
+/** Returns the columns of the marker table that stand for one of its owner. */
+type Names = (column: ColumnRef) => readonly string[];
+
+/** The ids of added columns begin above those of any statement. */
+const ADDED_COLUMN_FIRST = 2 ** 24;
+
+/**
+ * Redirects the scan to the marker table. That may lack a dimension, or have it under former names,
+ * if it was written by version 0.5.0 or a crash has interrupted a rename.
+ */
+function scanning(table: TableRef, rows: Relation, namesOf: Names): Relation {
+  if (rows.kind !== 'scan') return mapInputs(rows, (input) => scanning(table, input, namesOf));
+  const columns: ScanColumn[] = [];
+  const additions = rows.columns.flatMap(({ column, source }) => {
+    const [names, { type }] = [namesOf(source), column];
+    const own = names.map((name, at) => ({
+      column: names.length === 1 ? column : { id: ADDED_COLUMN_FIRST + columns.length + at, type },
+      source: { ...source, name },
+    }));
+    columns.push(...own);
+    const values = own.map((each) => columnOf(each.column));
+    const expression =
+      values.length === 0 ? literal(null, type) : ({ kind: 'coalesce', type, values } as const);
+    return names.length === 1 ? [] : { column, expression };
+  });
   return { kind: 'extend', input: { ...rows, table, columns }, additions };
 }

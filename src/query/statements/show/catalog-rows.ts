@@ -112,7 +112,7 @@ const DIMENSIONS = arrayOf(
 function showMeasures(table: TableEntry, like: LikePattern | undefined): FixedResult {
   const { measures, measureNames, dimensions, traits } = withFixedMeasure(table.schema);
   // The rows of a materialized view are stored under a measure name that its queries cannot see.
-  const names = table.view ? [] : measureNames.filter(likeMatcher(like));
+  const names = table.view?.columns.length ? [] : measureNames.filter(likeMatcher(like));
   return {
     columns: [
       { name: 'measure_name', type: VARCHAR },
@@ -162,7 +162,7 @@ function described(
 }
 
 function descriptionOf({ schema, view }: TableEntry): readonly (readonly (string | null)[])[] {
-  if (view !== undefined) {
+  if (view?.columns.length) {
     return view.columns.map(({ name, type, stored }) => [
       name,
       type,

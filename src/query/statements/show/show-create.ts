@@ -107,11 +107,14 @@ function propertiesOf(table: TableEntry, database: DatabaseEntry | undefined): r
 
 function traitProperties({ schema }: TableEntry): readonly string[] {
   const { isLookup, isAppendOnly, timeName, futureHours: hours } = schema.traits ?? {};
+  const { seriesPerMetric, seriesPerJob } = schema.traits ?? {};
   return [
     isLookup && 'lookup = true',
     timeName && `time_column = ${quotedText(timeName)}`,
     isAppendOnly && 'append_only = true',
     hours && `future_window = '${hours % 24 === 0 ? `${hours / 24}d` : `${hours}h`}'`,
+    seriesPerMetric && `series_per_metric = ${seriesPerMetric}`,
+    seriesPerJob && `series_per_job = ${seriesPerJob}`,
   ].filter((property) => typeof property === 'string');
 }
 

@@ -1,0 +1,185 @@
+/** PromQL over many objects and downsampled views, compared with the same samples in memory. */
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { scaled } from '../harness/scale.ts';
+import { differenceOf, matrixOf, promqlClient, type Query } from '../promql/client.ts';
+import { RandomMetrics } from '../promql/random-queries.ts';
+import { type Life, startLife } from '../support/life.ts';
+import type { SentSeries } from '../support/messages.ts';
+import { testSeed } from '../support/test-seed.ts';
+
+const WHOLE_BINS = `rate increase delta ${'avg count first last max min present sum absent'.replace(/\w+/g, '$&_over_time')}`;
+const ESTIMATED = /estimated from downsampled data/;
+
+let life: Life;
+/** In seconds. */
+let start: number;
+let random: RandomMetrics;
+
+const client = (table: string) => promqlClient(life.server, `life/${table}`);
+const sql = async (text: string) => (await life.rows(text)).join(' ');
+const range = (query: string, step: number, shift = 0): Query => ({
+  query,
+  start: start + shift,
+  end: start + 2400,
+  step,
+});
+const isEstimate = ({ infos = [] as readonly string[] }) =>
+  infos.some((text) => ESTIMATED.test(text));
+
+async function write(series: readonly SentSeries[]): Promise<void> {
+  for (const table of ['hot', 'long']) await client(table).write(series);
+}
+
+async function expectExact(queries: readonly Query[]): Promise<void> {
+  for (const query of queries) {
+    const [found, expected] = [await client('long').ask(query), await client('hot').ask(query)];
+    expect(
+      differenceOf(matrixOf(found), matrixOf(expected), { distance: 1e-9 }),
+      query.query,
+    ).toBeUndefined();
+    expect(isEstimate(found), query.query).toBe(false);
+  }
+}
+
+function wholeBins(seconds: number): readonly Query[] {
+  return ['hits_total', 'level', '{__name__="wait_bucket", le=~"2|10"}', 'steady:total'].flatMap(
+    (selector) => [
+      range(`timestamp(${selector})`, seconds),
+      ...WHOLE_BINS.split(' ').map((name, at) =>
+        range(`${name}(${selector}[${seconds * (1 + (at % 3))}s])`, seconds),
+      ),
+      range(
+        `histogram_quantile(0.9, sum by (le) (rate(${selector}[${seconds}s] offset 10m)))`,
+        seconds,
+      ),
+    ],
+  );
+}
+
+beforeAll(async () => {
+  life = await startLife({ tileRows: 400, args: ['--object-cache-limit', '1'] });
+  start = Math.floor((await life.now()) / 3_600_000 - 1) * 3600;
+  random = new RandomMetrics(testSeed, start);
+  for (const [table, retention] of [
+    ['hot', 'memory_retention = 8000h'],
+    ['long', 'retention = 10d'],
+  ]) {
+    await life.createTable(table!);
+    await sql(`ALTER TABLE life.${table} SET PROPERTIES magnetic_writes = true, ${retention}`);
+  }
+  const samples = Array.from(
+    { length: 900 },
+    (_, at) => [(at % 250) * 7, BigInt((start + 2 * at) * 1000)] as const,
+  );
+  const all = [
+    ...random.series(),
+    { labels: { __name__: 'steady:total', time: 'x', $min: 'y' }, samples },
+  ];
+  for (let end = start + 150; end < start + 2000; end += 150) {
+    const isDue = ([, ms]: SentSeries['samples'][number]) =>
+      ms < end * 1000 && ms >= (end - 150) * 1000;
+    await write(all.map((series) => ({ ...series, samples: series.samples.filter(isDue) })));
+  }
+  await sql(
+    'CREATE MATERIALIZED VIEW life.fine WITH (retention = 30d) AS DOWNSAMPLE life.long EVERY 1m',
+  );
+  await life.advance('1d');
+  await sql('CREATE MATERIALIZED VIEW life.coarse AS DOWNSAMPLE life.long EVERY 5m');
+  await life.advance('1s');
+}, 300_000);
+afterAll(() => life.server.dispose());
+
+test('a query takes the coarsest view that gives the exact result', async () => {
+  for (const [window, step, table] of [
+    ['10m', '5m', 'coarse'],
+    ['2m', '5m', 'fine'],
+    ['10m', '7s', 'long'],
+  ]) {
+    const times = `from_unixtime(${start + 600}), from_unixtime(${start + 1500}), ${step}`;
+    const plan = await life.explain(
+      `SELECT * FROM promql(life.long, 'rate(steady:total[${window}])', ${times})`,
+    );
+    expect(/life\.(coarse|fine)/.exec(plan)?.[1] ?? 'long').toBe(table);
+  }
+  await expectExact([...wholeBins(60), ...wholeBins(300)]);
+});
+
+test(`a random query is exact unless it says otherwise (seed ${testSeed})`, async () => {
+  for (let round = 0; round < scaled(2000, 200); round++) {
+    const query = {
+      ...random.query(),
+      ...(round % 2 && { start: start + 600, end: start + 1800, step: 60 }),
+    };
+    const [found, expected] = [await client('long').ask(query), await client('hot').ask(query)];
+    if (isEstimate(found) || expected.error) continue;
+    expect(
+      differenceOf(matrixOf(found), matrixOf(expected), { distance: 1e-6 }),
+      JSON.stringify(query),
+    ).toBeUndefined();
+  }
+});
+
+test('windows that cut bins are close, across resets, and say so', async () => {
+  const query = { ...range('rate(steady:total[11m])', 60, 677), end: start + 1700 };
+  const [found, expected] = [await client('long').ask(query), await client('hot').ask(query)];
+  expect(isEstimate(found)).toBe(true);
+  expect(differenceOf(matrixOf(found), matrixOf(expected), { share: 0.01 })).toBeUndefined();
+  expect(await client('long').call('query_range', { ...query, max_source_resolution: 0 })).toEqual(
+    expected,
+  );
+});
+
+test('late and deleted samples count at once, and after the refresh', async () => {
+  await write([
+    { labels: { __name__: 'level', fresh: 'label' }, samples: [[99, BigInt(start + 301) * 1000n]] },
+  ]);
+  const queries = [range('max_over_time(level[5m])', 300), range('increase(hits_total[1m])', 60)];
+  await expectExact(queries);
+  for (const table of ['hot', 'long']) await sql(`DELETE FROM life.${table} WHERE pod = 'x'`);
+  await expectExact(queries);
+  await life.advance('2d');
+  expect(await sql(`SELECT "$max" FROM life.coarse WHERE fresh = 'label' OR pod = 'x'`)).toBe(
+    '99.0',
+  );
+  await expectExact(queries);
+});
+
+test.each([
+  ['CREATE MATERIALIZED VIEW life.v AS DOWNSAMPLE life.long EVERY 7m', 'divide a day'],
+  ['CREATE MATERIALIZED VIEW life.v AS DOWNSAMPLE life.long EVERY 2m', 'multiple or a divisor'],
+  [
+    'CREATE MATERIALIZED VIEW life.v AS DOWNSAMPLE life.fine EVERY 1h',
+    'cannot read the downsampled',
+  ],
+  [
+    'CREATE OR REPLACE MATERIALIZED VIEW life.fine AS DOWNSAMPLE life.long EVERY 1h',
+    'another query',
+  ],
+  ['ALTER TABLE life.long RENAME COLUMN job TO task', 'views depend on it'],
+])('%s is refused', async (statement, message) => {
+  await expect(sql(statement)).rejects.toThrow(message);
+});
+
+test('the views answer when the samples have expired', async () => {
+  const ranges = (seconds: number) =>
+    wholeBins(seconds).filter(({ query }) => !query.startsWith('timestamp'));
+  expect(await sql('SHOW CREATE MATERIALIZED VIEW life.fine')).toContain(
+    'AS DOWNSAMPLE life.long EVERY 1m',
+  );
+  await life.advance('15d');
+  expect(await sql('SHOW OBJECTS FROM life.long')).toBe('');
+  await expectExact(ranges(60));
+  await life.advance('20d');
+  await expectExact(ranges(300));
+  const short = await client('long').ask({
+    ...range('rate(steady:total[30s])', 45, 40),
+    end: start + 1700,
+  });
+  expect(matrixOf(short)[0]!.values.map(([, rate]) => Math.round(2 * Number(rate)))).toEqual(
+    Array(37).fill(7),
+  );
+  expect(`${(await client('long').ask(range('changes(level[5m])', 300))).warnings}`).toContain(
+    'needs raw samples',
+  );
+  expect((await client('long').call('label/job/values', { start })).data).toEqual(['api', 'db']);
+});
