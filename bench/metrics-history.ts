@@ -1,9 +1,9 @@
 /**
  * `npm run bench -- metrics-history [--samples 20000000,200000000] [--keep DIRECTORY]`
  *
- * Measures `sum(rate(x[1h]))` by the hour over long ranges at `--memory-limit 1G`: from raw samples and
- * from a downsampled view, beside VictoriaMetrics without its result cache. There are 1,000 counters
- * that are scraped every 15 seconds, and restart now and then.
+ * Measures `sum(rate(x[1h]))` by the hour over long ranges at `--memory-limit 1G`: from raw samples
+ * and from a downsampled view, beside VictoriaMetrics without its result cache. There are 1,000
+ * counters that are scraped every 15 seconds, and restart now and then.
  */
 import { join } from 'node:path';
 import { snappyCompress } from 'hyparquet-writer/src/snappy.js';

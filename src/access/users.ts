@@ -11,6 +11,7 @@ import {
   USERS_MAX,
 } from '../base/limits/access.ts';
 import type { AccountState, Catalog, ChangeUser, Tag, UserEntry, UserKey } from '../catalog/api.ts';
+import { isFenced } from '../catalog/api.ts';
 import type { Clock } from '../host/clock.ts';
 import { type AccessKey, newAccessKey } from '../host/credentials.ts';
 import { randomId } from '../host/random-id.ts';
@@ -186,6 +187,7 @@ export class Users {
   async sealAgain(): Promise<void> {
     const { catalog, box } = this.#options;
     for (const { accountId, state } of catalog.accounts()) {
+      if (isFenced(catalog.state, state.account)) continue;
       for (const [name, { keys }] of state.users) {
         const again = (key: UserKey): UserKey => sealedAgain(key, accountId, box);
         if (keys.every((key) => again(key) === key)) continue;

@@ -2,6 +2,8 @@
  * The APIs that clients speak: Timestream, S3, IAM, InfluxDB, Prometheus, OTLP, Trino and Iceberg.
  */
 
+export { CellForwarder } from './cells/cell-forwarder.ts';
+export { cellRoute } from './cells/cell-route.ts';
 export { Access } from './common/access.ts';
 export { endpointMetrics } from './common/metrics.ts';
 export { ProtocolEndpoints } from './common/protocol-endpoints.ts';

@@ -6,6 +6,8 @@
  *     const metadata = await openMetadata({ …, model: catalogModel });
  *     const catalog = createCatalog({ metadata, clock, accountId });
  */
+
+export { accountToJson, tableToJson } from './account-json.ts';
 export {
   type AccountSettings,
   type AccountSettingsUpdate,
@@ -52,8 +54,10 @@ export {
   type AccountState,
   accountState,
   type CatalogState,
+  EMPTY_ACCOUNT,
   onlyTables,
   stateWithTable,
+  tablesOfAccount,
 } from './catalog-state.ts';
 export {
   attributeNameError,
@@ -66,6 +70,7 @@ export { decideAlterTable } from './decide-alter-table.ts';
 export { tableInRestore } from './decide-table-restore.ts';
 export { kindOfTable } from './decide-view.ts';
 export type {
+  AccountKey,
   DatabaseEntry,
   MagneticWrites,
   PartitionKey,
@@ -77,6 +82,7 @@ export type {
 } from './entries.ts';
 export { type Erasure, type ErasureParty, erasureOf } from './erasures.ts';
 export { mergeLineRanges, mergeLoadErrors } from './fold-batch-loads.ts';
+export type { AccountDefinition } from './fold-placement.ts';
 export { isCurrentRefresh } from './fold-views.ts';
 export { type CatalogOptions, createCatalog } from './folded-catalog.ts';
 export { untilInsertsEnd } from './insert-waits.ts';
@@ -117,6 +123,16 @@ export {
 } from './metric-descriptions.ts';
 export { missingTable } from './missing.ts';
 export { manifestOf, offloadRecord } from './offloading.ts';
+export {
+  accountIsMoving,
+  arrivingTables,
+  isArriving,
+  isDormant,
+  isFenced,
+  isOpenPhase,
+  type Phase,
+  type Placement,
+} from './placement.ts';
 export type { ReadSet } from './read-set.ts';
 export {
   ARRIVAL_FORMAT,
@@ -126,6 +142,7 @@ export {
   LOG_AGAIN_FORMAT,
   METRICS_FORMAT,
   MUTATIONS_FORMAT,
+  PLACEMENT_FORMAT,
   RECORDS_FORMAT,
   REPLACED_ROWS_FORMAT,
   type RestoredDefinition,

@@ -10,12 +10,26 @@ import {
   withBase,
 } from '../tiles/api.ts';
 import type { CatalogChange, TileChanges } from './catalog.ts';
-import { type CatalogState, tableOf } from './catalog-state.ts';
+import { type CatalogState, tableOf, tablesOfAccount } from './catalog-state.ts';
 import type { CatalogRecord, TileRecord, TileSealedRecord } from './records.ts';
 import { tilesOf } from './tile-commit.ts';
 
+export function changesOf(
+  before: CatalogState,
+  after: CatalogState,
+  record: CatalogRecord,
+): readonly CatalogChange[] {
+  if (record.kind === 'account-placed')
+    return tablesOfAccount(after, record.account).map((table) => ({
+      kind: 'table-updated',
+      table,
+    }));
+  const change = changeOf(before, after, record);
+  return change === undefined ? [] : [change];
+}
+
 /** Undefined for a record that concerns only the catalog itself. */
-export function changeOf(
+function changeOf(
   before: CatalogState,
   after: CatalogState,
   record: CatalogRecord,
@@ -61,6 +75,8 @@ export function changeOf(
     case 'of-account':
       return changeOf(before, after, record.record);
     case 'account-moved':
+    case 'account-placed':
+    case 'account-received':
     case 'database-given':
     case 'database-created':
     case 'database-updated':

@@ -1,12 +1,13 @@
 /**
  * The catalog's MetadataModel: how records change the state, which record versions are supported,
- * and the snapshot format. Snapshots have version 12:
+ * and the snapshot format. Snapshots have version 13:
  *
  *     { databases: [DatabaseJson], account, scheduledQueries: [ScheduledQueryJson],
  *       batchLoads: [BatchLoadEntry], tables: [TableJson], tiles, next, shards, owners,
  *       accounts: [[digits, { databases, account, scheduledQueries, batchLoads, users }]],
  *       users: [UserEntry], areSeparate, changes: [{ id, rows, atMs }], epochs, erasures,
- *       earlierShards: [{ belowTile, shards }], inserts: { open, committed, upserts } }
+ *       earlierShards: [{ belowTile, shards }], inserts: { open, committed, upserts },
+ *       placements: [[digits, Placement]] }
  *
  * The first four fields belong to the default account, and those in `accounts` to the others. A
  * database's tables are derived from the table list. Maps are stored as lists of pairs.
@@ -14,6 +15,7 @@
  * A state is written as the oldest version from 9 on that can hold it, so that earlier releases can
  * read it. Older versions remain readable. Each also lacks what the ones listed above it lack:
  *
+ *  12   no downsampled views and no placements
  *  11   no table traits, calendar bins or retentions of databases
  *  10   no views
  *   9   no added shards and no manifests
@@ -27,7 +29,7 @@
  *   1   a different tile format, detected from its shape
  */
 
-import type { DatabaseId, ShardId, TableId } from '../base/brand.ts';
+import type { ShardId } from '../base/brand.ts';
 import { type Lazy, LazyArray } from '../base/lazy-json.ts';
 import { PersistentMap } from '../base/persistent-map.ts';
 import type { MetadataModel } from '../substrate/metadata/api.ts';
@@ -38,45 +40,28 @@ import {
   tileIndexFromJson,
   tileIndexToJson,
 } from '../tiles/api.ts';
-import type { AccountSettings } from './account-settings.ts';
-import type { BatchLoadEntry } from './batch-load.ts';
+import {
+  type AccountJson,
+  accountFromJson,
+  accountToJson,
+  type TableJson,
+  tableFromJson,
+  tableToJson,
+} from './account-json.ts';
 import {
   type AccountEntry,
   type CatalogState,
   EMPTY_ACCOUNT,
   EMPTY_CATALOG,
 } from './catalog-state.ts';
-import { type AccountKey, type DatabaseEntry, OWN_ACCOUNT, type TableEntry } from './entries.ts';
+import { type AccountKey, OWN_ACCOUNT, type TableEntry } from './entries.ts';
 import { type Erasure, withRequest } from './erasures.ts';
 import { foldCatalog } from './fold-catalog.ts';
 import { type Inserts, NO_INSERTS } from './inserts.ts';
+import type { Placement } from './placement.ts';
 import type { EpochKey } from './read-set.ts';
 import { needsSnapshot12, needsSnapshot13 } from './record-versions.ts';
 import type { CatalogRecord } from './records.ts';
-import type { ScheduledQueryEntry } from './scheduled-query.ts';
-import { type SchemaJson, TableSchema } from './table-schema.ts';
-import type { UserEntry } from './user.ts';
-
-type TagsJson = readonly (readonly [key: string, value: string])[];
-type DatabaseJson = Omit<DatabaseEntry, 'tables' | 'tags'> & { readonly tags: TagsJson };
-type TableJson = Omit<TableEntry, 'account' | 'schema' | 'tags'> & {
-  readonly account?: AccountKey;
-  readonly tags: TagsJson;
-  readonly schema: SchemaJson;
-};
-
-type ScheduledQueryJson = Omit<ScheduledQueryEntry, 'tags'> & { readonly tags: TagsJson };
-
-interface AccountJson {
-  readonly databases: readonly DatabaseJson[];
-  readonly account: AccountSettings;
-  /** Present from version 4 on. */
-  readonly scheduledQueries?: readonly ScheduledQueryJson[];
-  /** Present from version 5 on. */
-  readonly batchLoads?: readonly BatchLoadEntry[];
-  /** Present from version 6 on. */
-  readonly users?: readonly UserEntry[];
-}
 
 // @format metadata-snapshot
 interface CatalogJson extends AccountJson {
@@ -98,6 +83,8 @@ interface CatalogJson extends AccountJson {
   readonly earlierShards?: readonly EarlierShards[];
   /** Optional in every version. Releases before 0.5.0 ignore it. */
   readonly inserts?: Inserts;
+  /** Present from version 13 on. */
+  readonly placements?: readonly (readonly [AccountKey, Placement])[];
 }
 
 export const catalogModel: MetadataModel<CatalogState, CatalogRecord> = {
@@ -143,6 +130,8 @@ export const catalogModel: MetadataModel<CatalogState, CatalogRecord> = {
     'of-account': 3,
     'account-moved': 1,
     'database-given': 1,
+    'account-placed': 1,
+    'account-received': 1,
   },
   snapshot: {
     version: 13,
@@ -175,11 +164,7 @@ function toJson(
   const { open, committed, upserts = [] } = state.inserts;
   return {
     ...own,
-    tables: LazyArray.of(state.tables.values(), ({ schema, tags, ...table }) => ({
-      ...table,
-      tags: [...tags],
-      schema: schema.toJson(),
-    })),
+    tables: LazyArray.of(state.tables.values(), tableToJson),
     tiles: tileIndexToJson(state.tiles),
     next: state.next,
     shards: state.shards,
@@ -189,37 +174,14 @@ function toJson(
     changes: state.changes,
     epochs: [...state.epochs],
     erasures: state.erasures,
+    ...(state.placements.size > 0 && { placements: [...state.placements] }),
     ...(state.earlierShards.length > 0 && { earlierShards: state.earlierShards }),
     ...(open.length + committed.length + upserts.length > 0 && { inserts: state.inserts }),
   };
 }
 
-function accountToJson(part: AccountEntry) {
-  return {
-    databases: [...part.databases.values()].map(({ tables: _, tags, ...database }) => ({
-      ...database,
-      tags: [...tags],
-    })),
-    account: part.settings,
-    scheduledQueries: LazyArray.of(part.scheduledQueries.values(), ({ tags, ...query }) => ({
-      ...query,
-      tags: [...tags],
-    })),
-    batchLoads: new LazyArray(part.batchLoads.values()),
-    users: [...part.users.values()],
-  };
-}
-
 function fromJson(json: CatalogJson): CatalogState {
-  const tables = json.tables.map((table): [TableId, TableEntry] => [
-    table.id,
-    {
-      ...table,
-      account: table.account ?? OWN_ACCOUNT,
-      tags: new Map(table.tags),
-      schema: TableSchema.fromJson(table.schema),
-    },
-  ]);
+  const tables = json.tables.map((table) => [table.id, tableFromJson(table)] as const);
   const tablesOf = new Map<string, TableEntry[]>();
   for (const [, table] of tables) {
     if (table.droppedMs !== undefined) continue;
@@ -241,6 +203,7 @@ function fromJson(json: CatalogJson): CatalogState {
     epochs: new Map(json.epochs),
     erasures: json.erasures ?? erasuresOf(json.changes ?? []),
     inserts: json.inserts ?? NO_INSERTS,
+    placements: new Map(json.placements),
     tables: PersistentMap.of(tables),
     tiles: tileIndexFromJson(json.tiles),
     next: json.next,
@@ -256,28 +219,4 @@ function erasuresOf(changes: CatalogState['changes']): readonly Erasure[] {
     (all, { purged, atMs }) => (purged === undefined ? all : withRequest(all, purged, atMs)),
     [],
   );
-}
-
-function accountFromJson(
-  json: AccountJson,
-  tablesOf: (database: string) => readonly TableEntry[],
-): AccountEntry {
-  const databases = json.databases.map((database): [string, DatabaseEntry] => {
-    const tables = tablesOf(database.name).map(({ name, id }): [string, TableId] => [name, id]);
-    const entry = { ...database, tags: new Map(database.tags), tables: PersistentMap.of(tables) };
-    return [database.name, entry];
-  });
-  const names = json.databases.map(({ id, name }): [DatabaseId, string] => [id, name]);
-  const queries = (json.scheduledQueries ?? []).map((query): [string, ScheduledQueryEntry] => [
-    query.id,
-    { ...query, tags: new Map(query.tags) },
-  ]);
-  return {
-    databases: PersistentMap.of(databases),
-    databaseNames: PersistentMap.of(names),
-    scheduledQueries: PersistentMap.of(queries),
-    batchLoads: PersistentMap.of((json.batchLoads ?? []).map((task) => [task.id, task] as const)),
-    settings: json.account,
-    users: PersistentMap.of((json.users ?? []).map((user) => [user.name, user] as const)),
-  };
 }

@@ -22,6 +22,7 @@ import type { Erasure } from './erasures.ts';
 import type { BatchLoads } from './fold-batch-loads.ts';
 import type { ScheduledQueries } from './fold-scheduled-queries.ts';
 import { type Inserts, NO_INSERTS } from './inserts.ts';
+import type { Placement } from './placement.ts';
 import type { EpochKey } from './read-set.ts';
 import type { UserEntry } from './user.ts';
 
@@ -65,6 +66,8 @@ export interface CatalogState extends SharedState {
   readonly epochs: ReadonlyMap<EpochKey, number>;
   /** The pending erasures. */
   readonly erasures: readonly Erasure[];
+  /** The accounts that are moving or have moved, to or from this cell. */
+  readonly placements: ReadonlyMap<AccountKey, Placement>;
   readonly inserts: Inserts;
 }
 
@@ -100,6 +103,7 @@ export const EMPTY_CATALOG: CatalogState = {
   changes: [],
   epochs: new Map(),
   erasures: [],
+  placements: new Map(),
   inserts: NO_INSERTS,
   tables: PersistentMap.empty(),
   tiles: TileIndex.empty,
@@ -152,6 +156,7 @@ export function onlyTables(state: CatalogState, tables: readonly TableEntry[]): 
     tables: PersistentMap.of(tables.map((table) => [table.id, table] as const)),
     tiles: TileIndex.fromTrees([...state.tiles.trees].filter(([id]) => ids.has(id))),
     erasures: [],
+    placements: new Map(),
     inserts: { open: state.inserts.open.filter(({ table }) => ids.has(table)), committed: [] },
   };
 }
@@ -163,6 +168,14 @@ export function databaseOf(state: AccountState, id: DatabaseId): DatabaseEntry {
 
 export function tableOf(state: Pick<SharedState, 'tables'>, id: TableId): TableEntry {
   return assertDefined(state.tables.get(id), `table ${id}`);
+}
+
+/** Includes deleted tables that can still be restored. */
+export function tablesOfAccount(
+  { tables }: CatalogState,
+  account: AccountKey,
+): readonly TableEntry[] {
+  return [...tables.values()].filter((table) => table.account === account);
 }
 
 /** The table with this name, if there is one. */

@@ -15,11 +15,12 @@ import type {
   CreateBatchLoad,
 } from './batch-load.ts';
 import type { AccountState, CatalogState } from './catalog-state.ts';
+import type { Decision } from './decision.ts';
 import type { DatabaseEntry, MagneticWrites, Retention, TableEntry, Tag, Tags } from './entries.ts';
 import type { ErasureProgress } from './erasures.ts';
 import type { DescribedMetric } from './metric-descriptions.ts';
 import type { CommitsSince } from './recent-commits.ts';
-import type { TableChange, TileRecord } from './records.ts';
+import type { CatalogRecord, TableChange, TileRecord } from './records.ts';
 import type { SavedView } from './saved-view.ts';
 import type {
   ScheduledQueryDefinition,
@@ -324,6 +325,8 @@ export interface Catalog {
    * nothing if there are none, or if that account is the default one.
    */
   migrateSharedDatabases(served: readonly string[]): Promise<void>;
+  /** Appends a record even if its account is fenced, which only a move may do. */
+  changeForMove(decide: (state: CatalogState) => Decision<CatalogRecord>): Promise<CatalogState>;
   /** Resolves when this process knows every change that any process recorded before the call. */
   catchUp(): Promise<void>;
 

@@ -22,6 +22,7 @@ import { type AccountKey, type DatabaseEntry, OWN_ACCOUNT } from './entries.ts';
 import { withProgress, withRequest } from './erasures.ts';
 import { changedAccount } from './fold-account.ts';
 import { foldExpiry } from './fold-expiry.ts';
+import { foldPlaced, foldReceived } from './fold-placement.ts';
 import { foldTiles } from './fold-tiles.ts';
 import { foldViews } from './fold-views.ts';
 import { withInsertStep, withoutInsertsInto, withSealedRows } from './inserts.ts';
@@ -78,6 +79,10 @@ export function foldCatalog(state: CatalogState, record: CatalogRecord): Catalog
       return foldAccount(state, record.account, record.record);
     case 'account-moved':
       return moveAccount(state, record.to);
+    case 'account-placed':
+      return foldPlaced(state, record);
+    case 'account-received':
+      return foldReceived(state, record);
     case 'database-given':
       return giveDatabase(state, record);
     default:

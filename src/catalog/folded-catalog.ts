@@ -17,13 +17,15 @@ import {
   OutcomeUnknown,
   RecordTooLarge,
 } from '../substrate/metadata/api.ts';
+import { crossesFence } from './account-fence.ts';
 import type { AccountCatalog, Catalog, CatalogChange } from './catalog.ts';
-import { changeOf } from './catalog-change.ts';
+import { changesOf } from './catalog-change.ts';
 import type { CatalogState } from './catalog-state.ts';
 import type { Decision } from './decision.ts';
 import { type AccountKey, OWN_ACCOUNT, type TableEntry } from './entries.ts';
 import type { ErasureProgress } from './erasures.ts';
 import { FoldedAccount } from './folded-account.ts';
+import { accountIsMoving } from './placement.ts';
 import type { EpochKey } from './read-set.ts';
 import { type CommitsSince, RecentCommits } from './recent-commits.ts';
 import type { CatalogRecord, RowsChanged, TileRecord } from './records.ts';
@@ -79,10 +81,9 @@ class FoldedCatalog implements Catalog {
     this.#recent = new RecentCommits(this.position);
     this.#metadata.onChange((state, record, index) => {
       this.#recent.add(this.#before, record, index);
-      const change = changeOf(this.#before, state, record);
+      const changes = changesOf(this.#before, state, record);
       this.#before = state;
-      if (change === undefined) return;
-      for (const listener of this.#listeners) listener(change);
+      for (const change of changes) for (const listener of this.#listeners) listener(change);
     });
   }
 
@@ -131,6 +132,8 @@ class FoldedCatalog implements Catalog {
       try {
         await this.#metadata.change((state) => {
           const record = withReadSet(state, decide(state));
+          if (record !== undefined && crossesFence(state, record))
+            throw record.kind === 'rows-changed' ? accountIsMoving() : new CommitConflict('fenced');
           isDecided = record !== undefined;
           return record;
         });
@@ -229,7 +232,17 @@ class FoldedCatalog implements Catalog {
     return isOwn ? OWN_ACCOUNT : accountId;
   }
 
-  async #change(decide: (state: CatalogState) => Decision<CatalogRecord>): Promise<CatalogState> {
+  #change(decide: (state: CatalogState) => Decision<CatalogRecord>): Promise<CatalogState> {
+    return this.changeForMove((state) => {
+      const decision = decide(state);
+      const isRecord = decision !== undefined && !(decision instanceof Error);
+      return isRecord && crossesFence(state, decision) ? accountIsMoving() : decision;
+    });
+  }
+
+  async changeForMove(
+    decide: (state: CatalogState) => Decision<CatalogRecord>,
+  ): Promise<CatalogState> {
     try {
       return await this.#metadata.change(decide);
     } catch (error) {

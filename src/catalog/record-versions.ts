@@ -35,6 +35,7 @@ export function needsSnapshot12({ tables, accounts }: CatalogState): boolean {
   return false;
 }
 
-export function needsSnapshot13({ tables }: CatalogState): boolean {
+export function needsSnapshot13({ tables, placements }: CatalogState): boolean {
+  if (placements.size > 0) return true;
   return [...tables.values()].some(({ materialization }) => materialization?.isDownsampled);
 }

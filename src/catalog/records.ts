@@ -20,6 +20,7 @@ import type { BatchLoadDefinition, BatchLoadStep, LoadModel } from './batch-load
 import type { AccountKey, MagneticWrites, PartitionKey, Retention, Tag } from './entries.ts';
 import type { ErasureProgress } from './erasures.ts';
 import type { InsertStep } from './inserts.ts';
+import type { Placement } from './placement.ts';
 import type { ReadSet } from './read-set.ts';
 import type { ScheduledQueryDefinition, ScheduledRun } from './scheduled-query.ts';
 import type { SchemaAdditions, SchemaJson } from './table-schema.ts';
@@ -66,6 +67,8 @@ export const ARRIVAL_FORMAT = 11;
 export const REPLACED_ROWS_FORMAT = 11;
 /** The first format that supports downsampled views, and more labels than a table can have in use. */
 export const METRICS_FORMAT = 11;
+/** The first format that supports moves of accounts. */
+export const PLACEMENT_FORMAT = 11;
 
 interface RecordOf<Kind extends string> {
   /** Release 0.4.0 refuses version 2, and 0.5.0 version 3, which have what they must not ignore. */
@@ -508,12 +511,26 @@ export interface DatabaseGiven extends RecordOf<'database-given'> {
   readonly to: AccountKey;
 }
 
+export interface AccountPlaced extends RecordOf<'account-placed'> {
+  readonly account: AccountKey;
+  readonly placement: Placement;
+}
+
+/** A part of the JSON text of an AccountDefinition, which takes effect with its last part. */
+export interface AccountReceived extends RecordOf<'account-received'> {
+  readonly account: AccountKey;
+  readonly text: string;
+  readonly isLast: boolean;
+}
+
 // @format metadata-record
 export type CatalogRecord =
   | TileRecord
   | AccountRecord
   | OfAccount
   | AccountMoved
+  | AccountPlaced
+  | AccountReceived
   | DatabaseGiven
   | SchemaExtended
   | ShardsFixed

@@ -2,6 +2,22 @@
  * Public interface of the cells module. A cell is a complete, independent deployment. Each account
  * is served by one cell, whose address clients obtain through endpoint discovery.
  */
-export { type CellDirectory, MappedCells, singleCell } from './cell-directory.ts';
+
+export {
+  type CallCell,
+  CELL_PATH,
+  CELL_TOKEN_HEADER,
+  type CellApi,
+  type CellLoad,
+  CellRefusal,
+  cellClient,
+  cellToken,
+} from './cell-api.ts';
+export { type Cell, CellDirectory, singleCell } from './cell-directory.ts';
 export { type CellsJson, InvalidCells, parseCells } from './cells-file.ts';
 export { addressFor, type DiscoveryRequest } from './discovery.ts';
+export { AccountMove } from './move/account-move.ts';
+export { cellService } from './move/cell-service.ts';
+export { startMoveUpkeep } from './move/move-upkeep.ts';
+export { hasOpenWrites } from './move/open-writes.ts';
+export { UserKeys } from './user-keys.ts';

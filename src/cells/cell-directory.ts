@@ -3,9 +3,11 @@
  *
  * A single server is one cell that serves every account. Its address is the configured one, or else
  * the one that the client used. Multiple cells share a file (cells-file.ts) that assigns accounts
- * to cells and may change at run time.
+ * to cells and may change at run time. A move that this cell has recorded takes precedence.
  */
 import { assertDefined } from '../base/assert.ts';
+import { type Catalog, isOpenPhase, type Placement } from '../catalog/api.ts';
+import { OpenWrites } from './move/open-writes.ts';
 
 export interface Cell {
   readonly name: string;
@@ -29,14 +31,6 @@ export interface CellMap {
   readonly cachePeriodMinutes: number;
 }
 
-export interface CellDirectory {
-  cellOf(accountId: string): Cell;
-  /** Whether this process serves the account. */
-  isHere(accountId: string): boolean;
-  /** How long a client may cache the address. */
-  readonly cachePeriodMinutes: number;
-}
-
 /** The value is Timestream's own. The address of a single server does not change while it runs. */
 const CACHE_PERIOD_OF_ONE_CELL_MINUTES = 1440;
 
@@ -45,42 +39,71 @@ export function singleCell(publicUrl?: URL): CellDirectory {
     name: 'cell1',
     ...(publicUrl && { addresses: { ingest: publicUrl, query: publicUrl } }),
   };
-  return {
-    cellOf: () => cell,
-    isHere: () => true,
-    cachePeriodMinutes: CACHE_PERIOD_OF_ONE_CELL_MINUTES,
-  };
+  const map = { cells: new Map([[cell.name, cell]]), accounts: new Map(), defaultCell: cell.name };
+  return new CellDirectory(
+    { ...map, cachePeriodMinutes: CACHE_PERIOD_OF_ONE_CELL_MINUTES },
+    cell.name,
+  );
 }
 
-/** A directory backed by the latest valid version of the cells file. */
-export class MappedCells implements CellDirectory {
+export class CellDirectory {
+  /** Undefined if this process only directs clients to their cells. */
+  readonly localCell: string | undefined;
+  readonly openWrites = new OpenWrites();
   #map: CellMap;
-  /** The name of the local cell; undefined if this process only serves discovery. */
-  readonly #localCell: string | undefined;
+  #catalog: Catalog | undefined;
 
   constructor(map: CellMap, localCell: string | undefined) {
     this.#map = map;
-    this.#localCell = localCell;
+    this.localCell = localCell;
   }
 
   replace(map: CellMap): void {
     this.#map = map;
   }
 
-  cellOf(accountId: string): Cell {
-    const { cells } = this.#map;
-    return assertDefined(cells.get(this.#nameOf(accountId)), `the cell of account ${accountId}`);
+  /** Call it before any account is served. */
+  follow(catalog: Catalog): void {
+    this.#catalog = catalog;
   }
 
-  isHere(accountId: string): boolean {
-    return this.#nameOf(accountId) === this.#localCell;
+  get all(): CellMap['cells'] {
+    return this.#map.cells;
   }
 
+  /** How long a client may cache the address. */
   get cachePeriodMinutes(): number {
     return this.#map.cachePeriodMinutes;
   }
 
-  #nameOf(accountId: string): string {
+  placementOf(accountId: string): Placement | undefined {
+    const catalog = this.#catalog;
+    if (catalog === undefined || catalog.state.placements.size === 0) return undefined;
+    return catalog.state.placements.get(catalog.forAccount(accountId).state.account);
+  }
+
+  cellOf(accountId: string): Cell {
+    const { cells } = this.#map;
+    const { phase, cell } = this.placementOf(accountId) ?? {};
+    const recorded = phase && (isOpenPhase(phase) || phase === 'fenced') ? this.localCell : cell;
+    return assertDefined(
+      cells.get(recorded ?? '') ?? cells.get(this.#assigned(accountId)),
+      `the cell of account ${accountId}`,
+    );
+  }
+
+  /** Whether this process serves the account. */
+  isHere(accountId: string): boolean {
+    const placement = this.placementOf(accountId);
+    return placement ? isOpenPhase(placement.phase) : this.#assigned(accountId) === this.localCell;
+  }
+
+  /** Whether it also begins new requests of the account, which it does not during a pause. */
+  admits(accountId: string): boolean {
+    return this.isHere(accountId) && this.placementOf(accountId)?.phase !== 'paused';
+  }
+
+  #assigned(accountId: string): string {
     return this.#map.accounts.get(accountId) ?? this.#map.defaultCell;
   }
 }

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { MappedCells } from './cell-directory.ts';
+import { CellDirectory } from './cell-directory.ts';
 import { type CellsJson, InvalidCells, parseCells } from './cells-file.ts';
 
 const address = (host: string) => ({ ingest: `http://${host}:8453`, query: `http://${host}:8453` });
@@ -65,9 +65,9 @@ describe('parseCells()', () => {
   });
 });
 
-describe('MappedCells', () => {
+describe('CellDirectory', () => {
   test('knows the cell of each account, and its own accounts, as the newest file has them', () => {
-    const cells = new MappedCells(parse({}), 'cell2');
+    const cells = new CellDirectory(parse({}), 'cell2');
     const seen = (account: string) => [cells.cellOf(account).name, cells.isHere(account)];
     expect(seen('123456789012')).toEqual(['cell2', true]);
     expect(seen('000000000000')).toEqual(['cell1', false]);
@@ -77,7 +77,7 @@ describe('MappedCells', () => {
   });
 
   test('serves no account in a process that only answers discovery', () => {
-    const cells = new MappedCells(parse({}), undefined);
+    const cells = new CellDirectory(parse({}), undefined);
     expect(cells.isHere('123456789012')).toBe(false);
     expect(cells.isHere('000000000000')).toBe(false);
   });

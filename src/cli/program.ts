@@ -7,6 +7,7 @@ import { unknownSettings } from '../host/config/environment.ts';
 import { environmentName, groupedOptions } from '../host/config/options.ts';
 import { VERSION } from '../host/version.ts';
 import { addBackup } from './backup-commands.ts';
+import { addCells } from './cells-commands.ts';
 import { COMPLETE_COMMAND, SCRIPTS, type Shell } from './completion/scripts.ts';
 import { dataFlag, withEndpoint } from './endpoint-flags.ts';
 import { CommandError, EXIT, exitWith } from './exit.ts';
@@ -91,6 +92,7 @@ export function createProgram(): Command {
   addGive(program);
   addClock(program);
   addCluster(program);
+  addCells(program);
   addInspect(program);
   addBackup(program);
   addCompletion(program);

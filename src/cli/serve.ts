@@ -134,7 +134,7 @@ function serverBanner({ config, server, readyMs }: BannerOptions): readonly stri
 function discoveryBanner({ cellsFile, region }: Config, url: string): readonly string[] {
   return [
     `tessera ${VERSION}   ready, for discovery only`,
-    `  API        ${url}   tells each account its cell, and serves nothing else`,
+    `  API        ${url}   tells each account its cell, and forwards to it`,
     `  Cells      ${cellsFile}`,
     '  Point AWS SDKs here, each with an access key of its account:',
     ...endpointLines(url),

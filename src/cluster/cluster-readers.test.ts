@@ -44,7 +44,7 @@ function newReaders(others: Readonly<Record<string, number | undefined>>) {
     ...deps,
     members,
     isHeld: () => false,
-    pass: async () => new Map(),
+    pass: async () => ({ due: new Map() }),
     readHere: () => Promise.reject(new Error('not here')),
     async post(url) {
       asked.push(url);

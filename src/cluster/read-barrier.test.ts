@@ -27,7 +27,7 @@ const stateWith = (tile: number) => ({
 
 it('does not wait for a copy that lags, because other members have the rows', async () => {
   const bus = new InProcessBus(systemTimers);
-  const catalog = { state: stateWith(1) } as unknown as Catalog;
+  const catalog = { state: stateWith(1), catchUp: async () => {} } as unknown as Catalog;
   const [owner, copy] = ['owner', 'copy'].map((self) => {
     const memory = createMemoryStore({ memoryLimitBytes: 2 ** 26 });
     memory.openGeneration(TILE, TABLE, SHARD);
@@ -47,7 +47,7 @@ it('does not wait for a copy that lags, because other members have the rows', as
   await owner!.memory.own(SHARD, await new InMemoryLogs().open('shard-0', { writer: 'owner' }));
   const rows = [{ series: seriesNamed('a'), time: 1n, version: 1n, cells: new Map([[4, 1]]) }];
   await owner!.memory.write(TILE, batchOf(owner!.memory, rows), columnTypes);
-  expect(await copy!.barrier.pass()).toEqual(new Map([[SHARD, 1]]));
+  expect(await copy!.barrier.passAll()).toEqual(new Map([[SHARD, 1]]));
   expect(copy!.memory.applied(SHARD)).toBe(0);
   for (const { barrier } of [owner!, copy!]) barrier.stop();
 });
@@ -156,7 +156,15 @@ async function withAddedShard(knowing: readonly string[], addedOwner: string | u
 
 it('waits for an added shard that only other members have heard of', async () => {
   const [, , third] = await withAddedShard(['owner', 'second'], 'second');
-  expect([...(await third.barrier.pass()).keys()]).toEqual([SHARD, ADDED]);
+  expect([...(await third.barrier.passAll()).keys()]).toEqual([SHARD, ADDED]);
+});
+
+it('lets a query begin without a shard whose owner does not answer', async () => {
+  const [, second, third] = await withAddedShard(['owner', 'second'], 'second');
+  second.barrier.stop();
+  const { due, complete } = await third.barrier.pass();
+  await complete!(() => [SHARD]);
+  expect([...due.keys()]).toEqual([SHARD]);
 });
 
 it('gives an added shard no owner until the owner of the first shard knows of it', async () => {

@@ -18,7 +18,8 @@
  *
  * An unresponsive owner may have failed after acknowledging writes that are not applied locally, so
  * the barrier retries with the shard's next owner. If none responds, the query fails rather than
- * risk missing rows.
+ * risk missing rows. Meanwhile the member catches up with the metadata log. It then knows every
+ * generation with acknowledged rows, so a query that reads none of that shard need not wait.
  */
 import type { LogIndex, ShardId } from '../base/brand.ts';
 import { ServiceError } from '../base/errors.ts';
@@ -33,6 +34,7 @@ import type { Clock } from '../host/clock.ts';
 import { abortAfter, nextTurn, type Timers, within } from '../host/timers.ts';
 import type { MemoryStore } from '../memory/api.ts';
 import type { DueRows } from '../operators/api.ts';
+import type { PassedBarrier } from '../scan/api.ts';
 import { type Bus, BusError } from '../substrate/bus/api.ts';
 import { allShards, FIRST_SHARD } from '../tiles/api.ts';
 import { MEMBER_ROLE } from './members.ts';
@@ -42,6 +44,14 @@ import { MEMBER_ROLE } from './members.ts';
  * the response for the owner's other shards still arrives in time.
  */
 const CONFIRM_MS_MAX = OWNER_RESPONSE_MS_MAX / 2;
+
+/** Time after which queries stop waiting for the owners that they may not need. */
+const PATIENCE_MS = 100;
+
+interface Round {
+  readonly startMs: number;
+  readonly due: Map<ShardId, LogIndex>;
+}
 
 export interface ReadBarrierOptions {
   readonly self: string;
@@ -71,7 +81,7 @@ export class ReadBarrier {
   readonly #options: ReadBarrierOptions;
   readonly #end: () => void;
   /** The next round of requests to the owners, which has not started yet. */
-  #next: Promise<DueRows> | undefined;
+  #next: Promise<PassedBarrier> | undefined;
 
   constructor(options: ReadBarrierOptions) {
     this.#options = options;
@@ -91,13 +101,20 @@ export class ReadBarrier {
    * Queries that arrive in the same event-loop turn share one round of requests. Throws
    * ServiceUnavailableException if a shard has no owner for too long.
    */
-  pass(): Promise<DueRows> {
+  pass(): Promise<PassedBarrier> {
     this.#next ??= nextTurn().then(async () => {
       this.#next = undefined;
-      const [due] = await Promise.all([this.#pass(), this.#options.untilCurrent()]);
-      return due;
+      const [passed] = await Promise.all([this.#pass(), this.#options.untilCurrent()]);
+      return passed;
     });
     return this.#next;
+  }
+
+  /** Like pass(), but waits for every shard. */
+  async passAll(): Promise<DueRows> {
+    const { due, complete } = await this.pass();
+    await complete?.(() => allShards(this.#options.catalog.state));
+    return due;
   }
 
   /**
@@ -114,18 +131,37 @@ export class ReadBarrier {
     return applied.some(([owned, , , shards = 0]) => owned === FIRST_SHARD && shard < shards);
   }
 
-  async #pass(): Promise<DueRows> {
+  #pass(): Promise<PassedBarrier> {
     const { clock, timers, catalog } = this.#options;
-    const due = new Map<ShardId, LogIndex>();
-    const startMs = clock.elapsedMs();
-    const untilMs = startMs + READ_BARRIER_MS_MAX;
-    const unanswered = () => allShards(catalog.state).filter((shard) => !due.has(shard));
+    const round: Round = { startMs: clock.elapsedMs(), due: new Map() };
+    const { due } = round;
+    let hasCaughtUp = false;
+    return new Promise((resolve, reject) => {
+      const onCaughtUp = (): void => {
+        hasCaughtUp = true;
+        resolve({ due, complete: (shards) => this.#complete(round, shards) });
+      };
+      // Without the metadata log, only the owners can end the wait.
+      const cancel = timers.after(
+        PATIENCE_MS,
+        () => void catalog.catchUp().then(onCaughtUp, () => {}),
+      );
+      this.#complete(round, () => (hasCaughtUp ? [] : allShards(catalog.state)))
+        .finally(cancel)
+        .then(() => resolve({ due }), reject);
+    });
+  }
+
+  async #complete({ due, startMs }: Round, shards: () => readonly ShardId[]): Promise<void> {
+    const { clock, timers, catalog } = this.#options;
+    const unanswered = () => shards().filter((shard) => !due.has(shard));
     for (;;) {
       const left = new Set(unanswered());
       const owners = new Set([...left].map((shard) => catalog.state.owners.get(shard)));
       await Promise.all([...owners].map((owner) => this.#syncWith(owner, { left, due }, startMs)));
-      if (due.size === catalog.state.shards) return due;
-      if (clock.elapsedMs() > untilMs) throw this.#unavailableError(unanswered());
+      if (unanswered().length === 0) return;
+      if (clock.elapsedMs() > startMs + READ_BARRIER_MS_MAX)
+        throw this.#unavailableError(unanswered());
       await timers.sleep(SHARD_WATCH_MS);
     }
   }
@@ -151,7 +187,7 @@ export class ReadBarrier {
         const mayLackTiles = !isHere && catalog.state.next.tile < nextTile;
         if (mayLackTiles && !(await this.#catchesUp())) return;
         left.delete(shard);
-        due.set(shard, index);
+        if (!due.has(shard)) due.set(shard, index);
       }),
     );
   }

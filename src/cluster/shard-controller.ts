@@ -20,7 +20,8 @@
  *
  * Losing the metadata leader blocks commits, and therefore takeovers, for a few seconds. Members in
  * the leader's zone own no shards if other members are available, so a zone outage loses either
- * owners or the leader, never both.
+ * owners or the leader, never both. While a zone is out, a takeover may have to wait for an
+ * election, so no shard is taken from a healthy owner then.
  */
 
 import type { ShardId } from '../base/brand.ts';
@@ -30,6 +31,7 @@ import {
   SHARD_MOVE_AFTER_MS,
   SHARD_RETRY_MS,
   SHARD_WATCH_MS,
+  ZONE_OUT_MS_MAX,
 } from '../base/limits/cluster.ts';
 import type { Catalog } from '../catalog/api.ts';
 import { BackgroundTask } from '../host/background-task.ts';
@@ -171,7 +173,8 @@ export class ShardController {
     const ingesting = membersFor('ingest', staying);
     const candidates = this.#candidates(ingesting);
     const names = candidates.join(' ');
-    if (names !== this.#present.names) this.#present = { names, sinceMs: clock.elapsedMs() };
+    if (names !== this.#present.names || this.#isZoneOut())
+      this.#present = { names, sinceMs: clock.elapsedMs() };
     const isSettled = clock.elapsedMs() - this.#present.sinceMs > SHARD_MOVE_AFTER_MS;
     const { shards, owners } = catalog.state;
     const loadOf = (shard: ShardId) => loadAmong(staying, shard);
@@ -185,6 +188,16 @@ export class ShardController {
     }
     return requested;
   }
+
+  /** Whether all members of a zone have lately become silent, without having left. */
+  readonly #isZoneOut = (): boolean => {
+    const { all, present } = this.#options.members;
+    const isServed = (zone: string) => present.some((member) => member.zone === zone);
+    return all.some(
+      ({ member, silentMs }) =>
+        silentMs < ZONE_OUT_MS_MAX && !member.isLeaving && !isServed(member.zone),
+    );
+  };
 
   /** Whether none of the other members that are staying accepts rows of the shard. */
   #isOrphan(shard: ShardId, staying: readonly Member[]): boolean {
@@ -274,7 +287,12 @@ export class ShardController {
     if (!isWanted()) return;
     try {
       const isKnown = catalog.state.owners.has(shard);
-      const log = await logs.open(logName(shard), { writer, isWanted, isKnown });
+      const log = await logs.open(logName(shard), {
+        writer,
+        isWanted,
+        isKnown,
+        isZoneOut: this.#isZoneOut,
+      });
       await this.#logs.get(shard)?.close();
       this.#logs.set(shard, log);
       await catalog.ownShard(shard, writer);

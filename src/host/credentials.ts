@@ -12,6 +12,9 @@ import { chmodSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { replaceFile } from './replace-file.ts';
 
+/** The ids of all keys of users begin with it. */
+export const GENERATED_KEY_PREFIX = 'TSRA';
+
 export interface AccessKey {
   readonly accessKeyId: string;
   readonly secretAccessKey: string;
@@ -93,7 +96,10 @@ function writeKeys(file: string, keys: readonly AccessKey[]): void {
 
 export function newAccessKey(): AccessKey {
   const id = randomBytes(10).toString('hex').toUpperCase().slice(0, 16);
-  return { accessKeyId: `TSRA${id}`, secretAccessKey: randomBytes(30).toString('base64url') };
+  return {
+    accessKeyId: GENERATED_KEY_PREFIX + id,
+    secretAccessKey: randomBytes(30).toString('base64url'),
+  };
 }
 
 function parseKeys(text: string, file: string): readonly AccessKey[] {

@@ -15,6 +15,8 @@ export interface FollowedFilesOptions {
   readonly disk: Disk;
   readonly timers: Timers;
   readonly paths: readonly string[];
+  /** Reads a file that is not on the disk. */
+  readonly read?: (path: string) => Promise<string>;
   /** The texts that were read last, in the order of the paths. */
   readonly texts: readonly string[];
   /** Called when a text has changed, and when all files can be read again. */
@@ -35,7 +37,7 @@ export function followFiles(options: FollowedFilesOptions): () => void {
   let reported = options.texts.join('\0');
   let seen = reported;
   const poll = async (): Promise<void> => {
-    const reading = Promise.all(paths.map((path) => readText(disk, path)));
+    const reading = Promise.all(paths.map((path) => options.read?.(path) ?? readText(disk, path)));
     const found = await reading.catch((error: Error) => error);
     const now = found instanceof Error ? found.message : found.join('\0');
     const isSettled = now === seen;

@@ -30,6 +30,10 @@ export interface DispatcherOptions extends HttpServerOptions {
   readonly logger: Pick<Logger, 'debug' | 'warn' | 'error'>;
   /** The routing table, in order of precedence. */
   readonly routes: readonly Route[];
+  /** May delay a request, and resolve with a handler that takes it instead of the routes. */
+  readonly divert?:
+    | ((exchange: Exchange) => Promise<RouteHandler | undefined> | undefined)
+    | undefined;
   /** While this returns true, every response tells AWS SDKs how long to wait before a retry. */
   readonly isStarting?: (() => boolean) | undefined;
 }
@@ -77,13 +81,18 @@ export class Dispatcher {
       ? TOO_MANY_FIELDS
       : (this.#router.find(request) ?? NOT_FOUND);
     const exchange = new Exchange(request, response, state);
-    if (handler.allowsSlowRequests) exchange.allowSlowRequest();
-    void this.#serve(handler, exchange);
+    const diverted = handler === TOO_MANY_FIELDS ? undefined : this.#options.divert?.(exchange);
+    if (diverted === undefined) void this.#serve(handler, exchange);
+    else
+      void diverted.then((other) =>
+        response.destroyed ? undefined : this.#serve(other ?? handler, exchange),
+      );
   }
 
   async #serve(handler: RouteHandler, exchange: Exchange): Promise<void> {
     const { metrics } = this.#options;
     const startMs = systemClock.elapsedMs();
+    if (handler.allowsSlowRequests) exchange.allowSlowRequest();
     exchange.operation = handler.operation;
     if (handler.operation !== undefined) metrics.inFlight.inc();
     let status: number;

@@ -1,12 +1,11 @@
 /**
- * Proxies one client request to a cluster member. Method, path, headers and body are unchanged,
+ * Proxies one client request to a member or a cell. Method, path, headers and body are unchanged,
  * because the signature covers most of them. Hop-by-hop headers are removed, and the client's
  * scheme is added so that the member can build URLs for it.
  */
 import type { IncomingMessage } from 'node:http';
 import { GATEWAY_CONNECT_MS_MAX } from '../base/limits/cluster.ts';
 import type { Outgoing } from '../host/outgoing.ts';
-import { FENCING_TOKENS } from '../host/sent-again.ts';
 import type { HttpRequest } from './messages.ts';
 import { FORWARDED_SCHEME, schemeOf } from './request-info.ts';
 
@@ -32,12 +31,14 @@ export interface ProxiedRequest {
 }
 
 export interface MemberCall {
-  readonly body: Uint8Array;
+  /** Without it, the body is passed on as it arrives. */
+  readonly body?: Uint8Array;
   readonly outgoing: Outgoing;
-  readonly fencingTokens: string;
+  /** Further headers, as alternating names and values. */
+  readonly added: readonly string[];
   /** Whether the request may reuse a keep-alive connection. */
   readonly use: 'kept' | 'single';
-  /** Whether a response with status 200 is returned as a stream, instead of being buffered. */
+  /** Whether a response with content is returned as a stream, instead of being buffered. */
   readonly isStreamed?: boolean;
 }
 
@@ -55,14 +56,17 @@ const HOP_BY_HOP_HEADERS = new Set([
 export function proxyToMember(
   url: string,
   incoming: HttpRequest,
-  { body, outgoing, use, isStreamed, fencingTokens }: MemberCall,
+  { body, outgoing, use, isStreamed, added }: MemberCall,
 ): ProxiedRequest {
   const { method, url: path, rawHeaders, headers: byName } = incoming;
   const headers = endToEnd(rawHeaders);
   if (byName[FORWARDED_SCHEME] === undefined) headers.push(FORWARDED_SCHEME, schemeOf(incoming));
   headers.push('x-forwarded-for', incoming.socket.remoteAddress ?? '');
-  headers.push(FENCING_TOKENS, fencingTokens);
-  if (byName['transfer-encoding'] !== undefined) headers.push('Content-Length', `${body.length}`);
+  headers.push(...added);
+  if (byName['transfer-encoding'] !== undefined)
+    headers.push(
+      ...(body ? ['Content-Length', `${body.length}`] : ['Transfer-Encoding', 'chunked']),
+    );
   const timeout = GATEWAY_CONNECT_MS_MAX;
   const sent = outgoing.request(url, use, { method, path, headers, timeout });
   let isConnected = false;
@@ -84,7 +88,7 @@ export function proxyToMember(
     sent.on('response', (response) => {
       const chunks: Buffer[] = [];
       response.on('error', fail);
-      if (isStreamed && response.statusCode === 200) {
+      if (isStreamed && (response.statusCode === 200 || response.statusCode === 206)) {
         resolve({ ...responseOf(response, new Uint8Array()), stream: response });
         return;
       }
@@ -96,7 +100,8 @@ export function proxyToMember(
       });
     });
   });
-  sent.end(body);
+  if (body === undefined) incoming.pipe(sent);
+  else sent.end(body);
   return { outcome, hangUp: () => void sent.destroy() };
 }
 

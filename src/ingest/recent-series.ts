@@ -1,4 +1,7 @@
-/** Estimates how many distinct series have lately been added to generations, from a sample of their hashes. */
+/**
+ * Estimates how many distinct series have lately been added to generations, from a sample of their
+ * hashes.
+ */
 const PERIOD_MS = 600_000;
 const SAMPLED_ONE_IN = 256;
 

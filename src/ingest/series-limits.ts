@@ -1,7 +1,7 @@
 /**
- * Limits the active series of each metric and of each job, so that one sender cannot take the memory
- * or the names of all others. Known series always pass. A process counts those that it has received
- * since it started, and forgets one that has been silent for a whole period.
+ * Limits the active series of each metric and of each job, so that one sender cannot take the
+ * memory or the names of all others. Known series always pass. A process counts those that it has
+ * received since it started, and forgets one that has been silent for a whole period.
  */
 import { hash53 } from '../base/hash.ts';
 import { ACTIVE_SERIES_MS } from '../base/limits/promql.ts';

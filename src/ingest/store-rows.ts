@@ -26,8 +26,10 @@ import { RowsLocked, ServiceError } from '../base/errors.ts';
 import { REPLACED_COLUMNS_MAX } from '../base/limits/store.ts';
 import { ROUTING_ATTEMPTS_MAX } from '../base/limits/write.ts';
 import {
+  accountIsMoving,
   type Catalog,
   type CatalogState,
+  isFenced,
   missingTable,
   REPLACED_ROWS_FORMAT,
   type TableEntry,
@@ -251,6 +253,7 @@ async function openGeneration(catalog: Catalog, tile: TileId, after?: Generation
     const now = state.tiles.tile(tile);
     // If the tile is gone, or has such a generation by now, the row is simply routed again.
     if (now === undefined || now.active !== after) return undefined;
+    if (isFenced(state, state.tables.get(now.table)!.account)) throw accountIsMoving();
     const generation = state.next.tile as number as GenerationId;
     return { v: 1, kind: 'generation-opened', tile, generation };
   };

@@ -12,6 +12,8 @@ export interface LiveObjects {
   readonly keys: ReadonlySet<string>;
   /** The objects in these are live too. */
   readonly manifests?: readonly (NamedFile & Partial<Pick<Manifest, 'totals'>>)[];
+  /** The tables whose objects are being copied from another cell. */
+  readonly arriving?: readonly TableId[];
 }
 
 /** What may refer to objects, across all processes. */

@@ -220,6 +220,12 @@ export class MagneticStore {
     return file;
   }
 
+  /** Like put(), for an object of another cell. It keeps its name, so a failure retires nothing. */
+  async adopt(key: string, stagingPath: string): Promise<void> {
+    this.#put?.add(key);
+    await this.#objects.putFileIfAbsent(key, stagingPath);
+  }
+
   /** Like put(), for a manifest. */
   async putManifest(table: TableId, contents: ManifestContents): Promise<NamedFile> {
     const body = Buffer.from(`${JSON.stringify(contents)}\n`);

@@ -50,7 +50,11 @@ export async function reconcileObjects(options: Reconciliation): Promise<FoundOb
   const live = await fingerprintsOf(state, walk);
   await files?.dropStrays((key) => live.has(key) || isInUse(key));
   const moved = await collector.load((key) => live.has(key) || unknownTables.has(tableOfKey(key)));
-  const skipped = new Set([...unknownTables, ...collector.tablesInManifests()]);
+  const skipped = new Set([
+    ...unknownTables,
+    ...collector.tablesInManifests(),
+    ...(state.arriving ?? []),
+  ]);
   const orphans: string[] = [];
   let listed = 0;
   for (const prefix of prefixesOf()) {

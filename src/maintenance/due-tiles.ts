@@ -18,6 +18,7 @@ import {
   allViewsOf,
   type Catalog,
   type CatalogChange,
+  isDormant,
   isNeededByView,
   storedRetention,
   type TableEntry,
@@ -273,8 +274,7 @@ export class DueTiles {
     this.#watched.delete(id);
     if (tile === undefined) this.#growth.delete(id);
     try {
-      // The tiles of a table that is being restored must stay as they are until it is complete.
-      const isOpen = tile !== undefined && table !== undefined && !table.isRestoring;
+      const isOpen = tile !== undefined && table !== undefined && !isDormant(catalog.state, table);
       const task = isOpen ? this.#taskOf(tile, this.#factsOf(table, times)) : undefined;
       if (tile === undefined || task === undefined) this.#tasks.delete(id);
       else this.#tasks.add(id, tile.table, task.kind);

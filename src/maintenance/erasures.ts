@@ -21,6 +21,7 @@ import {
   type Erasure,
   type ErasureParty,
   erasureOf,
+  isFenced,
   storedFiles,
 } from '../catalog/api.ts';
 import { BackgroundTask } from '../host/background-task.ts';
@@ -85,7 +86,8 @@ export class Erasures {
     try {
       for (const { id, account, droppedMs } of catalog.state.tables.values()) {
         if (droppedMs === undefined || droppedMs > untilMs || !isOurs()) continue;
-        await catalog.forAccount(account).removeDroppedTable(id);
+        if (!isFenced(catalog.state, account))
+          await catalog.forAccount(account).removeDroppedTable(id);
       }
     } catch (err) {
       logger.warn({ err }, 'a deleted table could not be removed; retrying later');

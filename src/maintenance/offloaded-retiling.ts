@@ -11,7 +11,7 @@ import {
   SET_ASIDE_OBJECTS_MAX,
 } from '../base/limits/manifests.ts';
 import type { Steps } from '../base/steps.ts';
-import { type Catalog, storedRetention, type TableEntry } from '../catalog/api.ts';
+import { type Catalog, isDormant, storedRetention, type TableEntry } from '../catalog/api.ts';
 import { type Clock, nowNanos } from '../host/clock.ts';
 import type { Logger } from '../host/logger.ts';
 import { runInTurns } from '../host/timers.ts';
@@ -107,7 +107,7 @@ export class OffloadedRetiling {
     let [due, count] = [0, 0];
     for (const table of tables.values()) {
       const facts = this.#factsOf(table);
-      if (facts === undefined || table.isRestoring) continue;
+      if (facts === undefined || isDormant(this.#options.catalog.state, table)) continue;
       const entries = tiles.entries(table.id);
       for (const tile of entries.tiles) {
         if (++count % TILES_PER_STEP === 0) yield;

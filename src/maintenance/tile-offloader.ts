@@ -25,6 +25,7 @@ import {
   type CatalogChange,
   type CatalogState,
   expiryGraceNanos,
+  isDormant,
   offloadRecord,
   readSetOf,
   retentionHorizon,
@@ -178,7 +179,7 @@ export class TileOffloader {
     for (const table of tables.values()) {
       if (++count % TABLES_PER_STEP === 0) yield;
       // The chunks of a restore name their tiles.
-      if (table.isRestoring) continue;
+      if (isDormant(this.#options.catalog.state, table)) continue;
       const kept = this.#horizonOf(table);
       const overdue = kept - expiryGraceNanos(table.retention);
       const awaitsRetiling = this.#retiling.awaitedIn(table);

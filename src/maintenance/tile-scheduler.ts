@@ -102,9 +102,13 @@ export class TileScheduler {
 
   start(): void {
     this.#stopWatching ??= this.#due.watch();
-    this.#unsubscribe = this.#options.catalog.onChange(({ kind }) => {
+    this.#unsubscribe = this.#options.catalog.onChange((change) => {
       // The hot rows of a deleted table are never sealed, so no seal truncates the WAL.
-      if (kind === 'table-deleted') this.#trimInBackground();
+      if (change.kind === 'table-deleted') this.#trimInBackground();
+      // A move waits for the seals of the generations that it freezes, while its account is paused.
+      const isFrozen = 'tiles' in change && change.tiles.frozen.length > 0;
+      if (isFrozen && this.#options.catalog.state.placements.size > 0)
+        void this.#queue(async () => void (this.#isStopped || (await this.#pass({ rests: true }))));
     });
     void this.#queue(() => this.#expiry.open(this.#options.lastKnownMs));
     // A crash between a seal and the WAL truncation leaves obsolete entries.

@@ -64,9 +64,8 @@ export class Samples {
   /** Leaves out staleness markers, as a range vector does. */
   removeAbsent(): void {
     const { values, count } = this;
-    let first = 0;
-    while (first < count && values[first] !== ABSENT) first++;
-    if (first < count) this.keep(first, (at) => values[at] !== ABSENT);
+    const first = values.subarray(0, count).indexOf(ABSENT);
+    if (first >= 0) this.keep(first, (at) => values[at] !== ABSENT);
   }
 
   /** Removes the samples from `first` on that fail the test, which may look at later ones. */

@@ -67,6 +67,7 @@ export {
   readersFor,
   type Sharing,
 } from './remote/preferred-readers.ts';
+export type { PassedBarrier } from './remote/send-fragments.ts';
 export { type RemoteReaders, sendFragments } from './remote/send-fragments.ts';
 export { withTileImages } from './remote/sent-tiles.ts';
 export { Overlaps } from './select/overlaps.ts';

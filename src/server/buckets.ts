@@ -15,6 +15,7 @@
 import type { StoreRule } from '../access/api.ts';
 import { assertDefined } from '../base/assert.ts';
 import type { Catalog } from '../catalog/api.ts';
+import { accountIsMoving, isFenced } from '../catalog/api.ts';
 import { seldom } from '../host/seldom.ts';
 import { storedReports } from '../magnetic/api.ts';
 import {
@@ -33,6 +34,25 @@ export interface OpenBuckets {
   /** The same buckets, if they are in the data directory. */
   readonly ownBuckets: DirectoryBucketsOf | undefined;
   close(): void;
+}
+
+/** A file that is completed after the fence of a move may not have been copied, so its put fails. */
+export function withFence(bucketsOf: BucketsOf, catalog: Catalog): BucketsOf {
+  return (account) => {
+    const buckets = bucketsOf(account);
+    const check = (): void => {
+      if (isFenced(catalog.state, catalog.forAccount(account).state.account))
+        throw accountIsMoving();
+    };
+    return {
+      find: (...file) => buckets.find(...file),
+      list: (...prefix) => buckets.list(...prefix),
+      read: (...range) => buckets.read(...range),
+      put: (...file) => buckets.put(...file).then(check),
+      putFile: (...file) => buckets.putFile(...file).then(check),
+      delete: (...file) => buckets.delete(...file),
+    };
+  };
 }
 
 export async function openBuckets(

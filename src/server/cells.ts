@@ -1,19 +1,21 @@
 /**
  * The cells known to this process: just itself, or those in the cells file, which is reloaded when
- * it changes. An invalid version of the file is ignored.
+ * it changes. An invalid version of the file is ignored. Of a file in a store, the data directory
+ * has the last copy, with which the process starts while the store is down.
  */
-import {
-  type CellDirectory,
-  InvalidCells,
-  MappedCells,
-  parseCells,
-  singleCell,
-} from '../cells/api.ts';
+
+import { existsSync, mkdirSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { CellDirectory, InvalidCells, parseCells, singleCell } from '../cells/api.ts';
 import type { Config } from '../host/config/config.ts';
 import { followFiles, readText } from '../host/followed-file.ts';
 import type { Logger } from '../host/logger.ts';
 import { nodeDisk } from '../host/node-disk.ts';
+import { replaceFile } from '../host/replace-file.ts';
 import { systemTimers } from '../host/timers.ts';
+import { openCellsSource } from './cells-source.ts';
+
+const LAST_COPY = 'cells-copy.json';
 
 /** Throws InvalidCells, which names the file. */
 export async function openCells(config: Config, logger: Logger): Promise<CellDirectory> {
@@ -21,10 +23,19 @@ export async function openCells(config: Config, logger: Logger): Promise<CellDir
   if (path === undefined) {
     return singleCell(publicUrl === undefined ? undefined : new URL(publicUrl));
   }
-  const text = await readText(nodeDisk, path).catch((error: Error) => {
-    throw new InvalidCells(`the cells file cannot be read: ${error.message}`);
+  const source = await openCellsSource(path, config);
+  const copy = source.isRemote && !config.inMemory ? `${config.dataDir}/${LAST_COPY}` : undefined;
+  const text = await source.read().catch((err: Error) => {
+    if (copy === undefined || !existsSync(copy)) throw err;
+    logger.warn({ err, path }, 'starting with the last copy of the cells file');
+    return readText(nodeDisk, copy);
   });
-  const cells = new MappedCells(readMap(text, { path, cell }), cell);
+  const accept = (version: string) => {
+    const map = readMap(version, { path, cell });
+    if (copy !== undefined) keepCopy(copy, version, logger);
+    return map;
+  };
+  const cells = new CellDirectory(accept(text), cell);
   const failed = (err: unknown): void => {
     logger.error({ err, path }, 'the cells file cannot be used; keeping the last valid version');
   };
@@ -32,11 +43,12 @@ export async function openCells(config: Config, logger: Logger): Promise<CellDir
     disk: nodeDisk,
     timers: systemTimers,
     paths: [path],
+    read: source.read,
     texts: [text],
     failed,
     changed([now = '']) {
       try {
-        cells.replace(readMap(now, { path, cell }));
+        cells.replace(accept(now));
         logger.info({ path }, 'the cells file has changed');
       } catch (error) {
         if (!(error instanceof InvalidCells)) throw error;
@@ -45,6 +57,15 @@ export async function openCells(config: Config, logger: Logger): Promise<CellDir
     },
   });
   return cells;
+}
+
+function keepCopy(path: string, text: string, logger: Logger): void {
+  try {
+    mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+    replaceFile(path, text, 0o600);
+  } catch (err) {
+    logger.warn({ err, path }, 'no copy of the cells file can be kept');
+  }
 }
 
 function readMap(

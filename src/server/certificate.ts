@@ -76,8 +76,11 @@ function later(current: Certificate, next: Certificate): Certificate {
 }
 
 /** A single server has no peers to verify. */
-function openAuthorities({ cluster, authoritiesFile: path }: Config, logger: Logger): () => string {
-  if (cluster === undefined || path === undefined) return () => '';
+function openAuthorities(
+  { cluster, cellsFile, authoritiesFile: path }: Config,
+  logger: Logger,
+): () => string {
+  if ((cluster ?? cellsFile) === undefined || path === undefined) return () => '';
   const check = (text: string) => firstCertificate('tls-ca', path, text);
   let authorities = readPem('tls-ca', path);
   check(authorities);

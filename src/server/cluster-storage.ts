@@ -24,10 +24,12 @@ import {
   type ServersState,
   STATE_UNKNOWN,
   type StreamServers,
+  streamNames,
 } from '../substrate/nats/api.ts';
 import { openS3Objects } from '../substrate/objects/api.ts';
 import { JetStreamLogs, type LogObserver } from '../substrate/wal/api.ts';
 import { bucketDirOf, METADATA_LOG, magneticDirOf, spillDirOf } from './data-directory.ts';
+import { checkDeployment } from './deployment.ts';
 import type { ClusterSubstrate, Storage } from './storage.ts';
 
 /** Age at which the last known NATS status is stale. A leader election takes up to nine seconds. */
@@ -80,6 +82,9 @@ export async function clusterStorage(options: ClusterStorageOptions): Promise<St
   const streamPrefix = `tessera-${space}-`;
   const deps = { name: `tessera ${zone}`, near: zone, onWarning, onState, streamPrefix, security };
   const connection = await connectNats({ ...cluster.nats, ...deps });
+  await checkDeployment(cluster, dataDir, () =>
+    streamNames(connection).catch((error) => explain(error, state)),
+  );
   const objects = await openS3Objects({
     ...machine,
     access: { ...store, region },

@@ -1,7 +1,6 @@
 /**
- * A server for endpoint discovery only. Like Timestream's regional hosts, it serves
- * DescribeEndpoints for every account, and returns UnknownOperationException otherwise. It is
- * stateless, so several can share one host name. Every cell returns the same endpoints, too.
+ * The address that all accounts share. It answers DescribeEndpoints, and forwards all other
+ * requests to the cell of their account. It is stateless, so several can share one host name.
  */
 import { resolve } from 'node:path';
 import { operateRoutes, Readiness } from '../api/admin/api.ts';
@@ -12,6 +11,7 @@ import { credentialsFileOf, readCredentials } from '../host/credentials.ts';
 import type { Logger } from '../host/logger.ts';
 import { createRegistry } from '../host/metrics.ts';
 import { VERSION } from '../host/version.ts';
+import { newCellForwarder } from './cell-links.ts';
 import { openCells } from './cells.ts';
 import { openCertificates } from './certificate.ts';
 import {
@@ -21,6 +21,7 @@ import {
   newHttpServer,
   newTimestreamEndpoint,
 } from './endpoints.ts';
+import { newOutgoing } from './outgoing.ts';
 import { discoveryRouteTable } from './routes.ts';
 import { explainStart } from './start-failure.ts';
 
@@ -44,10 +45,16 @@ export async function startDiscovery(config: Config, logger: Logger): Promise<Di
     const callers = callersOf(config, credentials, logger);
     const guard = newGuard({ registry, logger }, callers);
     const timestream = newTimestreamEndpoint(config, callers, guard);
-    const routes = discoveryRouteTable({ timestream, monitoring });
     const certificates = openCertificates(config, logger);
-    const httpServer = newHttpServer({ certificates, logger, registry }, routes, timestream);
     const cells = await openCells(config, logger);
+    const outgoing = newOutgoing({ config, certificates, logger });
+    const { divert, defaultRoute } = newCellForwarder({ cells, callers, credentials, outgoing });
+    const routes = [...discoveryRouteTable({ timestream, monitoring }), defaultRoute];
+    const httpServer = newHttpServer(
+      { certificates, logger, registry, divert },
+      routes,
+      timestream,
+    );
     timestream.open([{ name: 'DescribeEndpoints', run: describeEndpoints({ cells }) }]);
     const { port, url } = await listenAt(httpServer, config);
     readiness.ready();
@@ -57,6 +64,7 @@ export async function startDiscovery(config: Config, logger: Logger): Promise<Di
       async stop() {
         readiness.draining();
         await httpServer.drain(AbortSignal.timeout(DRAIN_MS_MAX));
+        outgoing.close();
       },
     };
   } catch (error) {

@@ -31,6 +31,7 @@ import type { Registry } from '../host/metrics.ts';
 import { nodeDisk } from '../host/node-disk.ts';
 import { isFor } from '../host/tls/certificate.ts';
 import { ApiServer, type ServingThreads } from '../http/api-server.ts';
+import type { DispatcherOptions } from '../http/dispatcher.ts';
 import { wireMetrics } from '../http/metrics.ts';
 import type { Route } from '../http/route.ts';
 import { authorizationInHeader } from '../http/sigv4/authorization.ts';
@@ -76,7 +77,7 @@ export function newGuard(
   });
 }
 
-function accountOfActiveKey(callers: Callers, id: string): string | undefined {
+export function accountOfActiveKey(callers: Callers, id: string): string | undefined {
   return callers.secretOf?.(id) === undefined ? undefined : callers.accountOf(id);
 }
 
@@ -97,7 +98,7 @@ export function newTimestreamEndpoint(
 
 /** The server counts as starting until its Timestream endpoint, if it has one, is open. */
 export function newHttpServer(
-  deps: Omit<EndpointOptions, 'config'>,
+  deps: Omit<EndpointOptions, 'config'> & Pick<DispatcherOptions, 'divert'>,
   routes: readonly Route[],
   timestream?: TimestreamEndpoint,
   threads?: ServingThreads,
@@ -105,6 +106,7 @@ export function newHttpServer(
   return new ApiServer({
     routes,
     threads,
+    divert: deps.divert,
     isStarting: timestream && (() => !timestream.isOpen),
     certificate: deps.certificates.own,
     connectionsMax: Math.min(CONNECTIONS_MAX, descriptorsMax() * CONNECTIONS_SHARE_MAX),
@@ -157,7 +159,7 @@ export interface IcebergEndpoints {
 }
 
 export function newIcebergEndpoints(
-  { config: { region, publicUrl } }: ServerDeps,
+  { region, publicUrl }: Pick<Config, 'region' | 'publicUrl'>,
   callers: Callers,
   serves: (accessKeyId?: string) => boolean,
   guard: KeyGuard,

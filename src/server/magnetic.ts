@@ -7,6 +7,7 @@ import {
   MANIFESTS_IN_USE_SHARE,
 } from '../base/limits/manifests.ts';
 import {
+  arrivingTables,
   type Catalog,
   type CatalogChange,
   type CatalogState,
@@ -125,14 +126,14 @@ function referencesOf(
       const { objects, manifests } = storedFiles(catalog.state, tables);
       const keys = new Set<string>();
       for (const files of [objects, manifests]) for (const { key } of files) keys.add(key);
-      return { keys, manifests };
+      return { keys, manifests, arriving: arrivingTables(catalog.state) };
     },
     // Ids ascend, so a higher one may be that of a table which this process does not know yet.
     isTableGone: (table) => table < catalog.state.next.table && !catalog.state.tables.has(table),
     async fenceCommits(table) {
       if (!areFencesHonored()) return false;
       await catalog.fenceCommits(table);
-      return true;
+      return !arrivingTables(catalog.state).includes(table);
     },
     watchBackup() {
       const { position } = metadata;

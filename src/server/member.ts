@@ -12,10 +12,11 @@
  */
 import type { AuditLog, Callers } from '../access/api.ts';
 import type { TableSnapshots } from '../api/api.ts';
-import { type MemberHandlers, makeOperations, memberRoutes } from '../api/api.ts';
+import { cellRoute, type MemberHandlers, makeOperations, memberRoutes } from '../api/api.ts';
 import { assertDefined } from '../base/assert.ts';
 import { UnusableDependency } from '../base/unusable-dependency.ts';
 import type { CellDirectory } from '../cells/api.ts';
+import { cellToken } from '../cells/api.ts';
 import { memberToken, serveTableShards } from '../cluster/api.ts';
 import { boundBacktracking } from '../host/compiler.ts';
 import { replayRefusal } from '../host/config/memory-plan.ts';
@@ -28,6 +29,7 @@ import { watchClock } from './clock-watch.ts';
 import type { ServerDeps } from './deps.ts';
 import { callersOf } from './endpoints.ts';
 import { diskMetrics } from './metrics.ts';
+import { type Moves, startMoves } from './moves.ts';
 import { openNotifications } from './notifications.ts';
 import { watchDisk } from './query-workers.ts';
 import { newQueries, openReading, type Reading } from './reading.ts';
@@ -44,7 +46,7 @@ export interface ListenerDeps {
   readonly cells: CellDirectory;
   /** Whether the account of this access key belongs to this cell. */
   readonly serves: (accessKeyId?: string) => boolean;
-  /** Routes for other members, which are served even during recovery. */
+  /** Routes for other members and cells, which are served even during recovery. */
   readonly memberRoutes: readonly BufferedRoute[];
 }
 
@@ -100,7 +102,13 @@ export async function startMember<L extends Listener>(
   const serves = (accessKeyId?: string): boolean => cells.isHere(callers.accountOf(accessKeyId));
   const forMembers: MemberHandlers = { callerOf: callers.callerOf };
   const token = memberToken(credentials.keys);
-  const routes = storage.cluster ? memberRoutes(forMembers, token) : [];
+  let moves: Moves | undefined;
+  const routes = [
+    ...(storage.cluster ? memberRoutes(forMembers, token) : []),
+    ...(config.cell === undefined
+      ? []
+      : [cellRoute(() => moves?.service, cellToken(credentials.keys))]),
+  ];
   const listener = await options.listen({ callers, cells, serves, memberRoutes: routes });
   const { url, auditLog } = listener;
 
@@ -111,6 +119,7 @@ export async function startMember<L extends Listener>(
   const self = { url, token, disk, storeRule: callers.storeRule, ...localHandlers(forMembers) };
   const stores = await openStores(context, storage, self);
   const { catalog, magnetic, rows } = stores;
+  cells.follow(catalog);
   const keys = credentials.keys.filter((key) => serves(key.accessKeyId));
   await catalog.migrateSharedDatabases(keys.map((key) => callers.accountOf(key.accessKeyId)));
   await callers.open(catalog, rows.catalogBarrier);
@@ -127,6 +136,7 @@ export async function startMember<L extends Listener>(
     objectCache,
     overlapFinder,
     disk,
+    isHere: (accountId: string) => cells.isHere(accountId),
     notifying: await openNotifications(context),
   };
   const writing = startWriting(context, storage, { ...stores, callers, ...deps });
@@ -138,6 +148,8 @@ export async function startMember<L extends Listener>(
   boundBacktracking();
   await writing.begin();
   await backup.start({ ...stores, metrics: metrics.backup, disk });
+  if (config.cell !== undefined || catalog.state.placements.size > 0)
+    moves = startMoves(context, storage, stores, cells);
 
   const forOperations = { auditLog, queries, cells, clock };
   const operations = makeOperations({ ...stores, ...writing, ...rows, ...forOperations });
@@ -157,7 +169,7 @@ export async function startMember<L extends Listener>(
   const accountOf = (accessKeyId: string): string => callers.accountOf(accessKeyId);
   const bus = storage.cluster?.bus;
   const stopHints = bus && serveTableShards({ bus, self: rows.name, catalog, accountOf });
-  const running = { ...services, listener, backup, reading, unwatchClock, stopHints };
+  const running = { ...services, listener, backup, reading, unwatchClock, stopHints, moves };
   return { ...services, listener, keys, recovered, stop: () => stop(context, storage, running) };
 }
 
@@ -165,6 +177,7 @@ interface Running extends MemberServices {
   readonly listener: Listener;
   readonly backup: ServerBackup;
   readonly reading: Reading;
+  readonly moves: Moves | undefined;
   readonly unwatchClock: () => void;
   readonly stopHints: (() => void) | undefined;
 }
@@ -179,7 +192,11 @@ async function stop(context: ServerDeps, storage: Storage, running: Running): Pr
   queries.stop();
   snapshots.close();
   const { logger, platform } = context;
-  const isQuiet = await stopInOrder({ writing: () => writing.stop() }, logger, platform.timers);
+  const isQuiet = await stopInOrder(
+    { moves: async () => await running.moves?.stop(), writing: () => writing.stop() },
+    logger,
+    platform.timers,
+  );
   // The backup has its own timeout, and runs even if background work has not stopped.
   const isBackedUp = await backup.stop();
   const components = {

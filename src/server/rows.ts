@@ -197,10 +197,16 @@ export async function shareRows(
     usageOf({ shards: catalog.state.shards, memory, members, copies, natsServers, natsState }),
   );
   const fence = new WriteFence(bus, self.name);
-  const pass = () => barrier.pass();
+  const pass = () => barrier.passAll();
   const deps = { bus, clock, timers, members, post };
   const untilCurrent = () => catalogBarrier.untilCurrent();
-  const others = new ClusterReaders({ ...deps, pass, untilCurrent, isHeld, readHere });
+  const others = new ClusterReaders({
+    ...deps,
+    pass: () => barrier.pass(),
+    untilCurrent,
+    isHeld,
+    readHere,
+  });
   return {
     name: self.name,
     memory,

@@ -16,12 +16,14 @@ import {
 } from '../api/admin/api.ts';
 import { ManualClock, systemClock } from '../host/clock.ts';
 import type { Config } from '../host/config/config.ts';
-import type { AccessKey } from '../host/credentials.ts';
+import type { AccessKey, Credentials } from '../host/credentials.ts';
 import type { Logger } from '../host/logger.ts';
 import type { OwnCertificate } from '../host/tls/certificate.ts';
 import { VERSION } from '../host/version.ts';
+import type { Exchange } from '../http/exchange.ts';
 import type { RecoverySummary } from '../memory/api.ts';
 import { checkClusterBackup, prepareDataDirectory } from './backup-at-start.ts';
+import { newCellForwarder } from './cell-links.ts';
 import { openCells } from './cells.ts';
 import type { ServerDeps } from './deps.ts';
 import {
@@ -43,6 +45,7 @@ import {
   startMember,
 } from './member.ts';
 import { nodeDeps } from './node-platform.ts';
+import { newOutgoing } from './outgoing.ts';
 import { RequestThreads } from './request-threads/request-threads.ts';
 import { resultAccess } from './result-access.ts';
 import { memberRouteTable } from './routes.ts';
@@ -73,7 +76,7 @@ export async function startServer(config: Config, logger: Logger): Promise<Runni
     const cells = await openCells(config, logger);
     const storage = await openCheckedStorage(context, dataDir);
     const credentials = credentialsOf(config, dataDir);
-    const listen = (deps: ListenerDeps) => listenOnHttp(context, deps);
+    const listen = (deps: ListenerDeps) => listenOnHttp(context, deps, credentials);
     const member = await startMember({ parts: context, storage, credentials, cells, listen });
     const { listener, keys, recovered, stop } = member;
     const { url, port, certificate } = listener;
@@ -110,6 +113,7 @@ interface HttpListener extends Listener {
 async function listenOnHttp(
   context: ServerDeps,
   { callers, cells, serves, memberRoutes }: ListenerDeps,
+  credentials: Credentials,
 ): Promise<HttpListener> {
   const { config, clock, readiness, registry, logger } = context;
   const { region, cluster, inMemory } = config;
@@ -118,7 +122,9 @@ async function listenOnHttp(
   const { auditLog } = guard;
   const timestream = newTimestreamEndpoint(config, callers, guard);
   const protocols = newProtocolEndpoints(context, callers, serves, guard);
-  const tables = newIcebergEndpoints(context, callers, serves, guard);
+  // Only this cell knows the keys that it issues for files, so they cannot be forwarded.
+  const publicUrl = config.publicUrl ?? cells.all.get(config.cell ?? '')?.addresses?.query.origin;
+  const tables = newIcebergEndpoints({ region, publicUrl }, callers, serves, guard);
   const aws = newServiceEndpoints(context, callers, serves, { guard, given: tables.files });
   const server = () => resettable;
   const endpoints = {
@@ -136,7 +142,15 @@ async function listenOnHttp(
   };
   const routes = memberRouteTable(endpoints, { isAuthenticated: callers.secretOf !== undefined });
   const threads = new RequestThreads(context);
-  const api = newHttpServer(context, routes, timestream, threads);
+  const forwarder =
+    config.cell === undefined
+      ? undefined
+      : newCellForwarder({ cells, callers, credentials, outgoing: newOutgoing(context) });
+  // Until the catalog is open, the cell does not know which accounts have moved.
+  const divert =
+    forwarder &&
+    ((exchange: Exchange) => (timestream.isOpen ? forwarder.divert(exchange) : undefined));
+  const api = newHttpServer({ ...context, divert }, routes, timestream, threads);
   const { port, url } = await listenAt(api, config);
   return {
     url,

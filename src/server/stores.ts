@@ -5,10 +5,11 @@ import { METADATA_SAVE_MS } from '../base/limits/substrate.ts';
 import { type Catalog, COMMIT_PROTOCOL_FORMAT, createCatalog } from '../catalog/api.ts';
 import { MEMBER_TOKEN_HEADER } from '../cluster/api.ts';
 import { BackgroundTask } from '../host/background-task.ts';
+import { seldom } from '../host/seldom.ts';
 import type { MagneticMetrics, MagneticStore } from '../magnetic/api.ts';
 import type { BucketsOf, DirectoryBucketsOf } from '../substrate/buckets/api.ts';
 import { type LogObserver, logMetrics } from '../substrate/wal/api.ts';
-import { openBuckets } from './buckets.ts';
+import { openBuckets, withFence } from './buckets.ts';
 import { clusterStorage } from './cluster-storage.ts';
 import { announceRecordsFormat } from './compatibility.ts';
 import { fatal, type ServerDeps } from './deps.ts';
@@ -28,6 +29,8 @@ export interface Stores {
   readonly magneticMetrics: MagneticMetrics;
   /** The buckets through which users exchange files with the server. */
   readonly buckets: BucketsOf;
+  /** The same buckets, for a move that brings an account here. */
+  readonly unfencedBuckets: BucketsOf;
   /** The same buckets, if they are in the data directory. */
   readonly ownBuckets: DirectoryBucketsOf | undefined;
   close(): Promise<void>;
@@ -84,7 +87,8 @@ export async function openStores(
     rows,
     magnetic,
     magneticMetrics: metrics,
-    buckets,
+    buckets: withFence(buckets, catalog),
+    unfencedBuckets: buckets,
     ownBuckets,
     async close() {
       // Closing the metadata waits for a snapshot that is in progress.
@@ -146,7 +150,13 @@ export async function openStorage(deps: ServerDeps, dataDir: string): Promise<St
     const security = natsSecurity(deps);
     const hasBackup = config.backup !== undefined;
     const shared = { cluster, store, region, dataDir, onLockLost, onWarning, security, hasBackup };
-    return await clusterStorage({ ...shared, acceptLoss, observer: { ...observer, failed } });
+    const gap = seldom(deps.platform.clock, (stream: string, server: string | undefined) =>
+      logger.warn(
+        { stream, server },
+        `a replica of the NATS stream ${stream} has a gap; reading from another`,
+      ),
+    );
+    return await clusterStorage({ ...shared, acceptLoss, observer: { ...observer, failed, gap } });
   }
   if (config.inMemory) return await memoryStorage(observer);
   return await directoryStorage({

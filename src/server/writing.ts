@@ -85,6 +85,7 @@ export function startWriting(
   storage: Storage,
   stores: Stores & {
     readonly callers: Callers;
+    readonly isHere: (accountId: string) => boolean;
     readonly queries: QueryService;
     readonly objectCache: ObjectCache;
     readonly overlapFinder: Overlaps;
@@ -92,7 +93,7 @@ export function startWriting(
     readonly notifying: Notifying;
   },
 ): Writing {
-  const { catalog, rows, callers, queries, buckets, notifying } = stores;
+  const { catalog, rows, callers, queries, buckets, notifying, isHere } = stores;
   const { notifications } = notifying;
   const { memory } = rows;
   const sink = bucketReports({ ...context, ...storage, buckets: stores.buckets });
@@ -114,7 +115,7 @@ export function startWriting(
   limitSeriesCaches();
   const isOurs = (): boolean => isFirst(memory);
   const hasOlderMembers = (): boolean => rows.olderMembers(EXPIRY_FORMAT).length > 0;
-  const deps = { ...context, creatorOf: callers.creatorOf, catalog, ingest, isOurs };
+  const deps = { ...context, creatorOf: callers.creatorOf, catalog, ingest, isOurs, isHere };
   const schedules = newSchedules({
     ...deps,
     isOurs: rows.runsSchedules,

@@ -658,7 +658,7 @@ function clusterOf(fleet: Fleet, read: RemoteReaders['readHere']) {
   const { readers } = fleet;
   const others: RemoteReaders = {
     readers,
-    pass: async () => new Map([[0 as ShardId, 0 as LogIndex]]),
+    pass: async () => ({ due: new Map([[0 as ShardId, 0 as LogIndex]]) }),
     isHeld: () => false,
     holdersOf: () => ['first', 'second'],
     send: (name, request, signal) =>

@@ -1,15 +1,13 @@
 /**
- * Moves an account from a shared cell to a new one, following docs/guides/cells.md: the account is
- * mapped to the new cell, the data directory is copied, and both cells are started. The account's
- * unmodified client finds its rows, and the other account is unaffected.
+ * Moves an account from a shared cell to a new one, by hand, as releases before 0.6.0 did: the
+ * account is mapped to the new cell, the data directory is copied, and both cells are started. The
+ * account's unmodified client finds its rows, and the other account is unaffected.
  */
 import { cp, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import {
   CreateDatabaseCommand,
   CreateTableCommand,
-  DeleteDatabaseCommand,
-  DeleteTableCommand,
   DescribeTableCommand,
   ListTablesCommand,
   type TimestreamWriteClient,
@@ -20,7 +18,7 @@ import type { CellsJson } from '../../src/cells/cells-file.ts';
 import { type Account, changeCells } from '../support/cells.ts';
 import { discoveringClient, expireAddresses } from '../support/discovering-client.ts';
 import { rowsOf } from '../support/rows.ts';
-import { makeDataDir, startTessera, type Tessera } from '../support/tessera.ts';
+import { makeDataDir, runCommand, startTessera, type Tessera } from '../support/tessera.ts';
 
 const WAIT = { timeout: 30_000, interval: 100 };
 const account = (id: string, cell: string): Account => ({
@@ -86,12 +84,6 @@ async function tablesOf(client: TimestreamWriteClient): Promise<readonly unknown
   return Tables.map(({ DatabaseName }) => DatabaseName);
 }
 
-async function drop(client: TimestreamWriteClient, database: string): Promise<void> {
-  const table = { DatabaseName: database, TableName: 'rows' };
-  await client.send(new DeleteTableCommand(table));
-  await client.send(new DeleteDatabaseCommand({ DatabaseName: database }));
-}
-
 test('an account moves with its rows, and its client keeps working unchanged', async () => {
   const cell1 = await startCell('cell1');
   const [discovery] = running;
@@ -139,17 +131,18 @@ test('an account moves with its rows, and its client keeps working unchanged', a
   expect(await tablesOf(staying)).toEqual(['office']);
 
   // In step 4 the databases that each cell has of the other's account are dropped.
-  expect([await again.stop(), await cell2.stop()]).toEqual([0, 0]);
-  for (const [cell, key, database] of [
-    ['cell1', moves, 'plant'],
-    ['cell2', stays, 'office'],
+  for (const [cell, server, { id }] of [
+    ['cell1', again, moves],
+    ['cell2', cell2, stays],
   ] as const) {
-    const dataDir = join(directory, cell);
-    const server = await startTessera({ dataDir, args: files.slice(2), key });
-    running.push(server);
-    await drop(server.write, database);
-    expect(await server.stop()).toBe(0);
+    const occupied = await runCommand(['cells', 'move', id, '--to', cell, ...files]);
+    expect(occupied.stderr).toContain('the cell has other data of this account');
+    expect(
+      await runCommand(['cells', 'remove', id, '--from', cell, '--keep', '0', ...files]),
+    ).toMatchObject({ code: 0 });
+    await vi.waitFor(() => expect(server.log()).toContain('removed the copy of an account'), WAIT);
   }
+  expect([await tablesOf(moving), await tablesOf(staying)]).toEqual([['plant'], ['office']]);
   staying.destroy();
   moving.destroy();
 });

@@ -212,7 +212,7 @@ describe('input that is not valid HTTP', () => {
   });
 
   test('gets a 431 when its headers are too large', async () => {
-    const headers = `x-long: ${'y'.repeat(40_000)}\r\n`;
+    const headers = `x-long: ${'y'.repeat(100_000)}\r\n`;
     expect(await raw(`POST / HTTP/1.1\r\nHost: a\r\n${headers}\r\n`)).toMatch(/^HTTP\/1\.1 431 /);
   });
 });

@@ -90,7 +90,7 @@ describe('an account', () => {
     const nowhere = await show('http://127.0.0.1:1');
     expect(nowhere).toMatchObject({ code: 3, stderr: expect.stringContaining('ECONNREFUSED') });
     const direct = await show('', '--endpoint', cells.url);
-    expect(direct.stderr).toMatch(/ is for discovery only\. Set /);
+    expect(direct.code).toBe(0);
     // A command that is given the data directory queries the first cell.
     const found = await runCommand(['query', 'SHOW DATABASES', '--data', cells.dataDir]);
     expect(found).toMatchObject({ code: 0, stdout: 'Database\nmine\n' });
@@ -103,7 +103,7 @@ describe('an account', () => {
     expect(answer['Message']).toMatch(/^The requested endpoint was not valid: account 0+1 is /);
   });
 
-  test('can discover its cell from every cell, and the discovery endpoint serves nothing else', async () => {
+  test('can discover its cell from every cell, and the discovery endpoint forwards other calls', async () => {
     const { hostname } = new URL(first.url);
     for (const url of [cells.url, first.url, second.url]) {
       const { answer } = await call(first, url, 'DescribeEndpoints');
@@ -111,21 +111,20 @@ describe('an account', () => {
         Endpoints: [{ Address: expect.stringContaining(hostname), CachePeriodInMinutes: 1 }],
       });
     }
-    expect(await call(first, cells.url, 'ListDatabases')).toEqual({
-      status: 404,
-      answer: { __type: 'com.amazon.coral.service#UnknownOperationException' },
-    });
+    expect(await call(first, cells.url, 'ListDatabases')).toEqual(
+      await call(first, first.url, 'ListDatabases'),
+    );
   });
 
-  test('writes line protocol only to its own cell, and gets a 503 from the others', async () => {
+  test('writes line protocol at any address', async () => {
     const send = async (url: string) => {
       const authorization = `Token ${second.accessKeyId}:${second.secretAccessKey}`;
       const request = { method: 'POST', headers: { authorization }, body: 'lines,d=1 v=1' };
       const response = await fetch(`${url}/api/v2/write?org=o&bucket=yours`, request);
       return [response.status, response.headers.get('retry-after')];
     };
-    expect(await send(second.url)).toEqual([204, null]);
-    expect(await send(first.url)).toEqual([503, '1']);
+    for (const url of [second.url, first.url, cells.url])
+      expect(await send(url)).toEqual([204, null]);
   });
 
   test('is followed by the SDK when it moves, once the cached address has expired', async () => {

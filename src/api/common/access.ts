@@ -95,7 +95,7 @@ export class Access {
   /** Whether the account of a valid key belongs to another cell. */
   belongsElsewhere(head: RequestHead): boolean {
     const { secretOf, serves } = this.#options;
-    return secretOf !== undefined && !serves(this.#idIn(head) ?? '');
+    return !serves(secretOf && (this.#idIn(head) ?? ''));
   }
 
   /** Returns the caller of an authenticated request. */
@@ -134,7 +134,7 @@ export class Access {
   }
 }
 
-function presentedBy({ headers, query }: RequestHead): Presented | undefined {
+export function presentedBy({ headers, query }: RequestHead): Presented | undefined {
   return fromHeader(headers['authorization']) ?? fromQuery(query);
 }
 

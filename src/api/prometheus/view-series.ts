@@ -1,7 +1,7 @@
 /**
- * Reads views and lookup tables for PromQL, with SQL. Keys and strings become labels, and each other
- * number or boolean is a metric with the name of its column. The first timestamp of a view is the
- * time, and rows without such a column hold for all time.
+ * Reads views and lookup tables for PromQL, with SQL. Keys and strings become labels, and each
+ * other number or boolean is a metric with the name of its column. The first timestamp of a view is
+ * the time, and rows without such a column hold for all time.
  */
 import { tableResource } from '../../base/caller.ts';
 import { validation } from '../../base/errors.ts';

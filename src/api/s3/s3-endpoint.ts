@@ -165,10 +165,11 @@ export class S3Endpoint implements RouteHandler {
     await this.#requireBucketIfUnsigned(request);
     const bucketsOf = this.#openBuckets();
     const { region, hosts, callerOf, serves } = this.#options;
-    if (accessKeyId !== undefined && !serves(accessKeyId)) {
-      const message = 'The account of this access key belongs to another cell.';
-      throw new S3Error('AccessDenied', message);
-    }
+    const requireHere = (): void => {
+      if (!serves(accessKeyId))
+        throw new S3Error('ServiceUnavailable', 'Another cell serves this account.');
+    };
+    requireHere();
     const target = targetOf(url, signed['host'], hosts);
     const headers = allHeaders(target, signed);
     const operation = operationOf(method, target, headers);
@@ -192,6 +193,8 @@ export class S3Endpoint implements RouteHandler {
       caller,
       region,
     });
+    // A change that ends after the fence of a move may not have been copied.
+    if (method !== 'GET' && method !== 'HEAD') requireHere();
     if (BUCKET_CHANGES.has(operation.name)) guard?.auditLog.changed(event);
     return result;
   }

@@ -29,6 +29,7 @@ import { WRITE_RESPONSE_MS_MAX } from '../../base/limits/write.ts';
 import { type Member, type MemberChoice, newAttempt } from '../../cluster/api.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Outgoing } from '../../host/outgoing.ts';
+import { FENCING_TOKENS } from '../../host/sent-again.ts';
 import type { Timers } from '../../host/timers.ts';
 import type { Exchange } from '../../http/exchange.ts';
 import type { HttpRequest } from '../../http/messages.ts';
@@ -201,7 +202,13 @@ export class Gateway implements RouteHandler {
     // whether the request was received.
     const use = isRetryable ? 'kept' : 'single';
     const isStreamed = pathOf(request) === RESULTS_PATH;
-    const call = { body, outgoing, use, isStreamed, fencingTokens } as const;
+    const call = {
+      body,
+      outgoing,
+      use,
+      isStreamed,
+      added: [FENCING_TOKENS, fencingTokens],
+    } as const;
     const { outcome, hangUp } = proxyToMember(member.url, request, call);
     let isSilent = false;
     const giveUp = (): void => {

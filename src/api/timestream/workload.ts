@@ -6,7 +6,7 @@ import { operationOf } from './operations/table.ts';
 
 /** InfluxDB line protocol, Prometheus remote write and OTLP. */
 const WRITE_PATHS =
-  /^\/(write|api\/v2\/write|api\/v3\/write_lp|api\/v1(\/prom)?\/write|v1\/metrics)(\?|$)/;
+  /^\/(write|api\/v2\/write|api\/v3\/write_lp|(prometheus\/[^?]+\/)?api\/v1(\/prom)?\/write|v1\/metrics)(\?|$)/;
 /** Prometheus remote read. The rest of /v1 is Trino, streamed results and the Iceberg catalog. */
 const QUERY_PATHS = /^\/(api\/v1(\/prom)?\/read(\?|$)|v1\/|prometheus\/.+\/api\/v1\/)/;
 

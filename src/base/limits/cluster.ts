@@ -21,6 +21,8 @@ export const SHARD_WATCH_MS = 50;
  * Time for which membership must be stable before shards are rebalanced away from a healthy owner.
  */
 export const SHARD_MOVE_AFTER_MS = 5000;
+/** Time after which a silent zone counts as removed, so that shards are balanced without it. */
+export const ZONE_OUT_MS_MAX = 3_600_000;
 /**
  * Write load that weighs as much as one shard during rebalancing, in bytes per second. That is
  * about a thousand rows of ten values.

@@ -131,7 +131,7 @@ function cellsBanner(started: {
     `tessera ${VERSION}   ${addresses.length} cells ready in ${(readyMs / 1000).toFixed(1)} s`,
     `  API        ${url}   tells each account its cell`,
     `  Cells      ${[...cells].map(([name, at]) => `${name} at ${at}`).join(', ')}`,
-    `  Accounts   ${files.cellsFile}   edit it to move one`,
+    `  Accounts   ${files.cellsFile}   \`tessera cells move\` moves one`,
     '  Point AWS SDKs here:',
     ...(isOneForAll ? endpointLines(url) : []),
     `    export ${regionText(config.region)}`,

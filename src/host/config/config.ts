@@ -85,11 +85,15 @@ export interface Config extends MemoryPlan {
   readonly logFormat: 'json' | 'pretty';
 }
 
+export const UNNAMED_DEPLOYMENT = 'cell';
+
 /** Settings of a process in a cluster. */
 export interface ClusterConfig {
   readonly nats: NatsConfig;
-  /** Letters and digits that distinguish cells which share NATS servers or the bucket. */
+  /** Letters and digits that distinguish deployments which share NATS servers or the bucket. */
   readonly space: string;
+  /** Whether the operator has named the deployment. */
+  readonly isNamed: boolean;
   readonly role: MemberRole | 'worker' | 'gateway';
   /** Empty for a gateway that is in no zone. */
   readonly zone: string;
@@ -309,7 +313,7 @@ function memoryPlan(
   };
 }
 
-function storeConfig(value: (name: OptionName) => string): StoreConfig | undefined {
+export function storeConfig(value: (name: OptionName) => string): StoreConfig | undefined {
   if (value('nats') === '' && value('s3-endpoint') === '') return undefined;
   const accessKeyId = value('s3-access-key');
   return {
@@ -346,9 +350,17 @@ function clusterConfig(value: (name: OptionName) => string): ClusterConfig | und
     if (role !== 'gateway' && value(name) === '')
       throw new ConfigError(`nats is '${value('nats')}'; that needs ${name}`);
   }
+  const deployment = value('deployment');
+  if (!/^[a-z0-9]{0,32}$/.test(deployment))
+    throw new ConfigError(
+      `deployment is '${deployment}'; expected up to 32 lower-case letters and digits`,
+    );
   return {
     nats,
-    space: (value('cell') || 'cell').toLowerCase().replace(/[^a-z0-9]/g, ''),
+    isNamed: deployment !== '',
+    space: (deployment || value('cell') || UNNAMED_DEPLOYMENT)
+      .toLowerCase()
+      .replace(/[^a-z0-9]/g, ''),
     role,
     zone: value('zone'),
     member: optional(value('member')),

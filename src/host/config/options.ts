@@ -416,6 +416,13 @@ export const OPTIONS = [
     description: 'bucket for the objects of a cluster, in an S3-compatible store',
   },
   {
+    name: 'deployment',
+    type: 'text',
+    default: '',
+    description:
+      "name under which a cluster keeps its streams and objects; by default that of its cell, or else 'cell'",
+  },
+  {
     opens: 'Cells',
     name: 'cells',
     type: 'integer',
@@ -430,14 +437,14 @@ export const OPTIONS = [
     type: 'file',
     default: '',
     description:
-      'file that lists the cells with their addresses and accounts; reloaded when it changes',
+      'file or s3://bucket/key that lists the cells with their addresses and accounts; reloaded when it changes',
   },
   {
     name: 'cell',
     type: 'text',
     default: '',
     description:
-      'name of this server in cells-file; if unset, the server only serves DescribeEndpoints',
+      'name of this server in cells-file; if unset, the server only directs clients to their cells',
   },
   ...TUNING_OPTIONS,
 ] as const satisfies readonly Option[];

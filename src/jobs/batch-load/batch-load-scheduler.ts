@@ -24,6 +24,8 @@ export interface BatchLoadSchedulerOptions extends Omit<LoadDeps, 'catalog' | 'b
   readonly buckets: BucketsOf;
   /** Whether this process runs the tasks. */
   readonly isOurs: () => boolean;
+  /** Whether this cell serves the account; by default it serves all. */
+  readonly isHere?: (accountId: string) => boolean;
   readonly logger: Pick<Logger, 'info' | 'error'>;
   readonly registry: Registry;
 }
@@ -68,7 +70,8 @@ export class BatchLoadScheduler {
     );
     for (const { account, task } of tasks) {
       if (!this.#running.isOpenFor(account.accountId)) continue;
-      if (this.#running.has(task.id)) continue;
+      if (this.#running.has(task.id) || this.#options.isHere?.(account.accountId) === false)
+        continue;
       if ((this.#retryMs.get(task.id) ?? 0) > clock.elapsedMs()) continue;
       void this.#running.add(task.id, account.accountId, () => this.#run(task, account));
     }

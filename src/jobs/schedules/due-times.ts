@@ -17,7 +17,11 @@ import type { Clock } from '../../host/clock.ts';
 const MINUTE_MS = 60_000;
 const NEVER = Number.POSITIVE_INFINITY;
 
-type Deps = { readonly catalog: Pick<Catalog, 'accounts'>; readonly clock: Clock };
+type Deps = {
+  readonly catalog: Pick<Catalog, 'accounts'>;
+  readonly clock: Clock;
+  readonly isHere?: (accountId: string) => boolean;
+};
 
 /** The queries of one account. */
 interface AccountTimes {
@@ -55,6 +59,7 @@ export class DueTimes {
     if (clockMs < this.#polledMs) this.clear();
     this.#polledMs = clockMs;
     for (const { accountId, state } of catalog.accounts()) {
+      if (this.#deps.isHere?.(accountId) === false) continue;
       const times = this.#timesOf(accountId);
       const changed = state.scheduledQueries.changedKeys(times.seen);
       times.seen = state.scheduledQueries;

@@ -48,6 +48,8 @@ const VIEWS_JOB = 'materialized views';
 export interface QuerySchedulerOptions extends ScheduledRunDeps, StaleViewsOptions {
   /** Whether this process is the one that runs scheduled queries. */
   readonly isOurs: () => boolean;
+  /** Whether this cell serves the account; by default it serves all. */
+  readonly isHere?: (accountId: string) => boolean;
   /** The number of query workers, with which the number of concurrent runs grows. */
   readonly queryWorkers: number;
   readonly notifications: QueryNotifications;
@@ -128,6 +130,7 @@ export class QueryScheduler {
 
   /** Returns the query if it is due. One that is running is checked again when its run ends. */
   #dueEntry(accountId: string, id: string): ScheduledQueryEntry | undefined {
+    if (this.#options.isHere?.(accountId) === false) return void this.#times.recheck(accountId, id);
     const query = this.#running.has(id) ? undefined : this.#entryOf(accountId, id);
     return query !== undefined && this.#times.isDue(accountId, query) ? query : undefined;
   }
@@ -198,7 +201,7 @@ export class QueryScheduler {
       if (disables) logger.warn(fields, 'scheduled query failed, and is disabled');
       else logger.info(fields, 'scheduled query ran');
     } catch (err) {
-      if (signal.aborted) return;
+      if (signal.aborted || this.#options.isHere?.(occasion.accountId) === false) return;
       this.#times.backOff(query, RETRY_MS);
       logger.error({ err, query: id }, 'a run of a scheduled query failed unexpectedly');
     }

@@ -11,6 +11,7 @@ import {
   type CatalogChange,
   type CatalogState,
   ignoredBins,
+  isFenced,
   isMaterialized,
   type MaterializedView,
   pendingBins,
@@ -99,6 +100,7 @@ export class StaleViews {
     for (const [id, { dueMs }] of this.#waiting) {
       const view = catalog.tableById(id);
       if (view === undefined || dueMs > clock.elapsedMs()) continue;
+      if (isFenced(catalog.state, view.account)) continue;
       return { id, accountId: catalog.forAccount(view.account).accountId };
     }
     return undefined;

@@ -37,15 +37,39 @@ function msAt(halves: Int32Array, row: number): number {
   return high * LIMB_MS + Math.floor((high * LIMB_NANOS + (halves[2 * row]! >>> 0)) / 1e6);
 }
 
+/** While the interval stays the same whole number of milliseconds, an addition spares the division. */
 function copyTimes(halves: Int32Array, from: number, until: number, { times, count }: Samples) {
-  for (let row = from, at = count; row < until; row++, at++) times[at] = msAt(halves, row);
+  let low = 0;
+  let high = 0;
+  let stepLow = 0;
+  let stepHigh = 0;
+  let ms = 0;
+  let stepMs = 0;
+  for (let row = from, at = count; row < until; row++, at++) {
+    const nextLow = halves[2 * row]!;
+    const nextHigh = halves[2 * row + 1]!;
+    const byLow = (nextLow - low) | 0;
+    const byHigh = (nextHigh - high - Number(nextLow >>> 0 < low >>> 0)) | 0;
+    if (byLow === stepLow && byHigh === stepHigh) ms += stepMs;
+    else {
+      const nextMs = msAt(halves, row);
+      if (Math.imul(nextMs - ms, 1e6) === byLow) {
+        stepLow = byLow;
+        stepHigh = byHigh;
+        stepMs = nextMs - ms;
+      }
+      ms = nextMs;
+    }
+    times[at] = ms;
+    low = nextLow;
+    high = nextHigh;
+  }
 }
 
 function copyDoubles(doubles: Float64Array, lane: Float64Array, at: number): void {
-  for (let row = 0; row < doubles.length; row++) {
-    const value = doubles[row]!;
-    lane[at + row] = value === ABSENT ? NEXT_TO_ABSENT : value;
-  }
+  lane.set(doubles, at);
+  for (let row = doubles.indexOf(ABSENT); row >= 0; row = doubles.indexOf(ABSENT, row + 1))
+    lane[at + row] = NEXT_TO_ABSENT;
 }
 
 /** Takes in the rows that have been copied, of which `isValid` gets the offsets. */

@@ -61,7 +61,7 @@ function sent(parts: readonly Fragment[], cluster: Cluster, signal = new AbortCo
   const asked: string[] = [];
   let nowMs = 0;
   const others: RemoteReaders = {
-    pass: async () => new Map(),
+    pass: async () => ({ due: new Map() }),
     isHeld: () => false,
     holdersOf: cluster.holders ?? (() => []),
     readers: ['a', 'b', 'c'],

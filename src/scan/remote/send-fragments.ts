@@ -28,13 +28,19 @@ import {
 import type { RemoteFragmentMetrics } from '../metrics.ts';
 import { type Assignment, FragmentSchedule, HERE } from './fragment-schedule.ts';
 
+export interface PassedBarrier {
+  readonly due: DueRows;
+  /** Present if some owners have not answered yet. It waits until `due` has these shards. */
+  readonly complete?: (shards: () => readonly ShardId[]) => Promise<void>;
+}
+
 /** The other processes of a cluster, in their role as remote readers for this one. */
 export interface RemoteReaders {
   /**
    * The read barrier: resolves when the local rows are fresh enough for a query that begins now.
    * Throws ServiceUnavailableException on timeout.
    */
-  pass(): Promise<DueRows>;
+  pass(): Promise<PassedBarrier>;
   /** Returns a promise if this process must first catch up with the metadata log. */
   untilCurrent?(): Promise<void> | undefined;
   /** Returns whether this process holds the shard's hot rows. */

@@ -15,9 +15,10 @@ import { type Waits, waitFor } from '../../base/waits.ts';
 import { type Catalog, mayHaveSealed, type OpenInsert } from '../../catalog/api.ts';
 import type { ManifestHold } from '../../magnetic/api.ts';
 import type { MemoryStore } from '../../memory/api.ts';
-import type { DueRows } from '../../operators/api.ts';
 import type { Manifest, TileIndex } from '../../tiles/api.ts';
+import { generationsOf, shardOf } from '../../tiles/api.ts';
 import { RemoteRows, type RequestedRows } from '../remote/remote-rows.ts';
+import type { PassedBarrier } from '../remote/send-fragments.ts';
 import { type SendingOptions, sendFragments } from '../remote/send-fragments.ts';
 import { prunedEntries } from '../select/tile-sources.ts';
 import {
@@ -60,9 +61,8 @@ export interface SnapshotReader<T> {
 }
 
 /** The point from which a member of a cluster reads. Every row committed before it is due. */
-export interface ReadPoint {
+export interface ReadPoint extends PassedBarrier {
   readonly position: LogIndex;
-  readonly due: DueRows;
 }
 
 type Attempt<T> =
@@ -88,6 +88,7 @@ export function* takeSnapshot<T>(
       const fetching = cluster && { ...cluster, ...(yield* waitFor(passReadBarrier(cluster))) };
       const reader = yield* plan();
       const { reads } = reader;
+      if (fetching?.complete) yield* waitFor(fetching.complete(() => hotShards(reads, fetching)));
       for (;;) {
         const { tiles, inserts } = catalog.state;
         const needed = neededManifests(reads, magnetic.manifests.view(tiles), inserts.open);
@@ -109,6 +110,20 @@ export function* takeSnapshot<T>(
   }
   const text = 'The table kept changing while its recent rows were fetched. Retry the request.';
   throw new ServiceError('ServiceUnavailableException', text);
+}
+
+function hotShards(
+  reads: readonly TableRead[],
+  { catalog: { state } }: ClusterSnapshotDeps,
+): readonly ShardId[] {
+  const tiles = reads.flatMap(
+    ({ table, request }) => prunedEntries(state.tiles, table, request).tiles,
+  );
+  return [
+    ...new Set(
+      tiles.filter((tile) => generationsOf(tile).length > 0).map(({ id }) => shardOf(id, state)),
+    ),
+  ];
 }
 
 /** Returns all manifests that the scans need, or none if all of those are loaded. */
@@ -186,7 +201,7 @@ export async function passReadBarrier({
   const catchingUp = others.untilCurrent?.();
   if (catchingUp !== undefined) await catchingUp;
   const { position } = catalog;
-  return { position, due: await others.pass() };
+  return { position, ...(await others.pass()) };
 }
 
 /** Returns undefined if the tables can no longer be shown as they were at the position. */

@@ -17,5 +17,6 @@ export {
   serversOf,
   streamExists,
   streamInfo,
+  streamNames,
 } from './streams.ts';
 export { type ServerState, type ServersState, STATE_UNKNOWN } from './watch-servers.ts';

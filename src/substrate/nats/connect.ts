@@ -18,6 +18,7 @@ import { systemTimers } from '../../host/timers.ts';
 import type { Certificate } from '../../host/tls/certificate.ts';
 import { durabilityWarnings } from './durability-warnings.ts';
 import { FailedServers } from './failed-servers.ts';
+import { keepReturningHome } from './return-home.ts';
 import { type ConnectFailure, connectSecurely } from './secure-transport.ts';
 import { ServerTrust } from './server-trust.ts';
 import { isOlder } from './version.ts';
@@ -107,6 +108,13 @@ export async function connectNats(options: NatsOptions): Promise<NatsConnection>
   const problem = incompatibilityOf(connection);
   if (problem === undefined) {
     void monitorServers(connection, options, trust);
+    const { near, servers } = options;
+    const connect = (server: string) =>
+      connectOnce({ ...options, servers: [server] }, trust, {
+        failed: new FailedServers(),
+        responseMs: GREETING_MS_MAX,
+      });
+    if (near !== undefined) keepReturningHome(connection, { near, servers, connect });
     return connection;
   }
   await connection.close();

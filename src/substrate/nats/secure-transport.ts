@@ -12,6 +12,8 @@
  * therefore waits for certificate verification before it writes, and sends its login in a single
  * write.
  */
+
+import { isIP } from 'node:net';
 import { connect, type TLSSocket } from 'node:tls';
 import {
   type ConnectionOptions,
@@ -34,6 +36,8 @@ export interface SecureOptions extends ConnectionOptions {
   readonly login: NatsLogin;
   /** Timeout for the server's response. */
   readonly timeout: number;
+  /** May name the server of the next attempt, which the client would choose in turn. */
+  readonly redirect?: () => URL | undefined;
   /** Called whenever a server cannot be used. */
   readonly onFailure: (failure: ConnectFailure) => void;
 }
@@ -51,6 +55,7 @@ export interface ConnectFailure {
  * never send one.
  */
 const VERIFICATION_MS_MAX = 100;
+const DEFAULT_PORT = 4222;
 
 /** Uses `firstMs` as the timeout for the initial connection, and `timeout` for reconnects. */
 export async function connectSecurely(
@@ -75,9 +80,11 @@ class SecureTransport extends NodeTransport {
   #hasFailed = false;
 
   override async connect(
-    server: Parameters<NodeTransport['connect']>[0],
+    inTurn: Parameters<NodeTransport['connect']>[0],
     options: ConnectionOptions,
   ): Promise<void> {
+    const url = (options as SecureOptions).redirect?.();
+    const server = url ? serverAt(url) : inTurn;
     const { hostname, port, tlsName } = server;
     this.#address = addressOf(hostname, port);
     this.#server = addressOf(tlsName || hostname, port);
@@ -190,6 +197,22 @@ class SecureTransport extends NodeTransport {
 
 /** The server closed the connection. */
 class ClosedByServer extends Error {}
+
+function serverAt(url: URL): Parameters<NodeTransport['connect']>[0] {
+  const hostname = url.hostname.replace(/^\[(.*)\]$/, '$1');
+  return {
+    hostname,
+    port: Number(url.port || DEFAULT_PORT),
+    tlsName: isIP(hostname) ? '' : hostname,
+  };
+}
+
+/** Drops the connection, and tries this server first. Requests in flight get no response. */
+export async function reconnectTo(connection: NatsConnection, server: string): Promise<void> {
+  const once = [new URL(`nats://${server}`)];
+  Object.assign((connection as NatsConnectionImpl).options, { redirect: () => once.pop() });
+  await connection.reconnect();
+}
 
 function addressOf(host: string, port: number): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;

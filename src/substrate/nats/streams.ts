@@ -10,11 +10,12 @@
 import {
   JetStreamApiError,
   type JetStreamManager,
+  jetstreamManager,
   type StreamConfig,
   type StreamInfo,
 } from '@nats-io/jetstream';
 import { NATS_LEADER_HEARD_MS_MAX, NATS_MISSING_MS } from '../../base/limits/cluster.ts';
-import { NATS_PAYLOAD_BYTES_MIN } from '../../base/limits/substrate.ts';
+import { NATS_ATTEMPT_MS_MAX, NATS_PAYLOAD_BYTES_MIN } from '../../base/limits/substrate.ts';
 import { UnusableDependency } from '../../base/unusable-dependency.ts';
 import { systemClock } from '../../host/clock.ts';
 import type { NatsConnection } from './connect.ts';
@@ -78,6 +79,18 @@ function isLeading({ cluster }: StreamInfo): boolean {
     ({ active }) => active > 0 && active < NATS_LEADER_HEARD_MS_MAX * NANOS_PER_MS,
   );
   return 2 * (heard.length + 1) > replicas.length + 1;
+}
+
+export async function streamNames(connection: NatsConnection): Promise<readonly string[]> {
+  const manager = await jetstreamManager(connection, {
+    timeout: NATS_ATTEMPT_MS_MAX,
+    checkAPI: false,
+  });
+  return await retryJetStream('list the streams', async () => {
+    const names: string[] = [];
+    for await (const name of manager.streams.names()) names.push(name);
+    return names;
+  });
 }
 
 /** The names of the servers that host a stream. */

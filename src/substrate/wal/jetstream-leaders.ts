@@ -21,6 +21,8 @@ export interface LeaderOptions {
   /** Zone of the log's owner; undefined when it is in none. */
   readonly zone: string | undefined;
   readonly timers: Timers;
+  /** A leader takes a lost server for ready at first, and stepping down for it stalls the lane. */
+  readonly isZoneOut: () => boolean;
   /** Called when no stream of the log exists any more. */
   readonly onGone: () => void;
 }
@@ -39,7 +41,7 @@ export function keepLeadersApart(options: LeaderOptions): () => void {
 }
 
 /** Returns whether a leader had to step down. */
-async function moveLeaders({ lanes, zone, onGone }: LeaderOptions): Promise<boolean> {
+async function moveLeaders({ lanes, zone, onGone, isZoneOut }: LeaderOptions): Promise<boolean> {
   const taken = new Set([zone]);
   for (const lane of lanes) {
     const { leader, ready } = await lane.servers();
@@ -48,7 +50,7 @@ async function moveLeaders({ lanes, zone, onGone }: LeaderOptions): Promise<bool
       if (!exists.includes(true)) onGone();
       return false;
     }
-    if (taken.has(leader) && ready.some((server) => !taken.has(server))) {
+    if (taken.has(leader) && !isZoneOut() && ready.some((server) => !taken.has(server))) {
       await lane.changeLeader();
       return true;
     }

@@ -5,13 +5,16 @@
  * Taking over a log requires only that the leaders of both lanes respond. Both leaders survive the
  * loss of the owner's zone (jetstream-leaders.ts).
  */
-import { jetstreamManager } from '@nats-io/jetstream';
 import { RequestError } from '@nats-io/transport-node';
 import { assert } from '../../base/assert.ts';
-import { NATS_ATTEMPT_MS_MAX } from '../../base/limits/substrate.ts';
 import { systemClock } from '../../host/clock.ts';
 import { systemTimers } from '../../host/timers.ts';
-import { type NatsConnection, retryJetStream, withSecondOpinion } from '../nats/api.ts';
+import {
+  type NatsConnection,
+  retryJetStream,
+  streamNames,
+  withSecondOpinion,
+} from '../nats/api.ts';
 import { JetStreamFollower } from './jetstream-follower.ts';
 import { keepLeadersApart } from './jetstream-leaders.ts';
 import { JetStreamLog } from './jetstream-log.ts';
@@ -55,7 +58,7 @@ export class JetStreamLogs implements FollowedLogs {
   /** Throws StaleWriter when another process takes over the log at the same time and wins. */
   async open(
     name: string,
-    { isWanted = () => true, isKnown = false }: OpenLogOptions,
+    { isWanted = () => true, isKnown = false, isZoneOut = () => false }: OpenLogOptions,
   ): Promise<SharedLog> {
     const { zone, observer = {}, keptFrom } = this.#options;
     const lanes = await this.#lanesOf(name, this.#options.connection);
@@ -66,7 +69,7 @@ export class JetStreamLogs implements FollowedLogs {
     const clock = systemClock;
     const timers = systemTimers;
     const onGone = (): void => log.fail(streamsGone(name));
-    const stopLeaderChecks = keepLeadersApart({ lanes, zone, timers, onGone });
+    const stopLeaderChecks = keepLeadersApart({ lanes, zone, timers, onGone, isZoneOut });
     const onEnd = (): void => {
       stopLeaderChecks();
       this.#written.delete(log);
@@ -101,18 +104,11 @@ export class JetStreamLogs implements FollowedLogs {
   /** Throws UnusableDependency if a stream was reconfigured in a way that loses entries. */
   async list(): Promise<readonly string[]> {
     const { connection } = this.#options;
-    const settings = { timeout: NATS_ATTEMPT_MS_MAX, checkAPI: false };
-    const manager = await jetstreamManager(connection, settings);
-    const logs = await retryJetStream('list the streams', async () => {
-      const names: string[] = [];
-      const prefix = streamPrefix(this.#options.space);
-      for await (const stream of manager.streams.names()) {
-        if (stream.startsWith(prefix) && stream.endsWith('-0')) {
-          names.push(stream.slice(prefix.length, -2));
-        }
-      }
-      return names.sort((a, b) => (a < b ? -1 : 1));
-    });
+    const prefix = streamPrefix(this.#options.space);
+    const logs = (await streamNames(connection))
+      .filter((stream) => stream.startsWith(prefix) && stream.endsWith('-0'))
+      .map((stream) => stream.slice(prefix.length, -2))
+      .sort();
     const lanes = await Promise.all(logs.map((log) => this.#lanesOf(log, connection)));
     await Promise.all(lanes.flat().map((lane) => lane.check()));
     return logs;
@@ -161,9 +157,11 @@ export class JetStreamLogs implements FollowedLogs {
 
   #lanesOf(name: string, connection: NatsConnection): Promise<StreamLane[]> {
     checkLogName(name);
-    const { space } = this.#options;
+    const { space, observer } = this.#options;
     const names = ['0', '1'].map((lane) => `${streamPrefix(space)}${name}-${lane}`);
-    return Promise.all(names.map((stream) => StreamLane.of({ connection, name: stream })));
+    return Promise.all(
+      names.map((stream) => StreamLane.of({ connection, name: stream, onGap: observer?.gap })),
+    );
   }
 }
 

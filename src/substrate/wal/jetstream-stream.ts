@@ -3,6 +3,9 @@
  *
  * Any replica serves reads, usually the one in the reader's zone, even while the stream has no
  * leader. The stream republishes every message it stores.
+ *
+ * A server that has lost part of a file does not notice it. Only the oldest messages are ever
+ * removed, so a message that is missing between two others reveals such a gap.
  */
 import {
   JetStreamApiError,
@@ -28,12 +31,16 @@ import {
 } from '../nats/api.ts';
 import type { Lane, LaneView, StoredMessage } from './jetstream-lane.ts';
 import type { RepublishingLane } from './jetstream-lane-cache.ts';
+import { LogCorruption, type LogObserver } from './log.ts';
 
 const STREAM_NOT_FOUND = 10059;
 /** Time after which a slow read is taken as a sign that the stream may not exist. */
 const MISSING_MS = 200;
 /** Number of messages removed at once. Removing three thousand delayed writes by 200 ms. */
 const PURGE_STEP = 200;
+/** Leaders that are asked for a missing message, and the time that each gets to be elected. */
+const GAP_ELECTIONS_MAX = 6;
+const ELECTION_MS = 1000;
 
 type Query = { seq: number; next_by_subj: string } | { last_by_subj: string };
 
@@ -46,6 +53,7 @@ export interface StreamLaneOptions {
   readonly connection: NatsConnection;
   /** Name of the lane and of its stream. */
   readonly name: string;
+  readonly onGap?: LogObserver['gap'] | undefined;
 }
 
 export class StreamLane implements Lane, RepublishingLane {
@@ -53,14 +61,18 @@ export class StreamLane implements Lane, RepublishingLane {
   readonly leader: LaneView;
   readonly #connection: NatsConnection;
   readonly #manager: JetStreamManager;
+  readonly #onGap: StreamLaneOptions['onGap'];
+  /** The change of the leader for which all reads that have met its gap are waiting. */
+  #election: Promise<void> | undefined;
 
-  private constructor({ connection, name }: StreamLaneOptions, manager: JetStreamManager) {
+  private constructor({ connection, name, onGap }: StreamLaneOptions, manager: JetStreamManager) {
     this.name = name;
     this.#connection = connection;
     this.#manager = manager;
+    this.#onGap = onGap;
     this.leader = {
       name,
-      next: (position) => this.#readLeader({ seq: position, next_by_subj: this.#subject }),
+      next: (position) => this.#nextAtLeader(position),
       newest: () => this.#readLeader({ last_by_subj: this.#subject }),
     };
   }
@@ -81,8 +93,14 @@ export class StreamLane implements Lane, RepublishingLane {
     return seq;
   }
 
-  next(position: number): Promise<StoredMessage | undefined> {
-    return this.#read({ seq: position, next_by_subj: this.#subject });
+  async next(position: number): Promise<StoredMessage | undefined> {
+    const found = await nextOrGap(position, (seq) =>
+      this.#read({ seq, next_by_subj: this.#subject }),
+    );
+    if (found !== 'gap') return found;
+    const message = await this.#nextAtLeader(position);
+    if (message?.position === position) this.#onGap?.(this.name, undefined);
+    return message;
   }
 
   newest(): Promise<StoredMessage | undefined> {
@@ -143,6 +161,30 @@ export class StreamLane implements Lane, RepublishingLane {
     return { name: this.name, subject, announced, isReadDirectly: true };
   }
 
+  async #nextAtLeader(position: number): Promise<StoredMessage | undefined> {
+    for (let elections = 0; elections < GAP_ELECTIONS_MAX; elections++) {
+      const found = await nextOrGap(position, (seq) =>
+        this.#readLeader({ seq, next_by_subj: this.#subject }),
+      );
+      if (found !== 'gap') return found;
+      this.#election ??= this.#replaceLeader().finally(() => {
+        this.#election = undefined;
+      });
+      await this.#election;
+    }
+    throw new LogCorruption(
+      { file: this.name, offset: position, index: -1 },
+      'no replica has the message',
+    );
+  }
+
+  async #replaceLeader(): Promise<void> {
+    this.#onGap?.(this.name, (await this.servers()).leader);
+    // Another process may have caused an election already.
+    await this.changeLeader().catch(() => {});
+    await systemTimers.sleep(ELECTION_MS);
+  }
+
   #readLeader(query: Query): Promise<StoredMessage | undefined> {
     return retryJetStream(`read ${this.name}`, async () => {
       try {
@@ -175,6 +217,15 @@ export class StreamLane implements Lane, RepublishingLane {
   #info(): Promise<StreamInfo | undefined> {
     return streamInfo(this.#connection, this.name);
   }
+}
+
+async function nextOrGap(
+  position: number,
+  next: LaneView['next'],
+): Promise<StoredMessage | undefined | 'gap'> {
+  const found = await next(position);
+  if (found === undefined || found.position === position || position <= 1) return found;
+  return ((await next(1))?.position ?? position) < position ? 'gap' : found;
 }
 
 function isMissing(error: unknown): boolean {

@@ -76,6 +76,8 @@ export interface OpenLogOptions {
    * opening fails with StaleWriter.
    */
   readonly isWanted?: () => boolean;
+  /** While this is true, the log causes no election among its servers that it can avoid. */
+  readonly isZoneOut?: () => boolean;
   /**
    * Whether the log has had an owner before. If it is then missing entirely, open() throws
    * LogIncomplete instead of creating it.
@@ -167,6 +169,8 @@ export interface LogObserver {
   flushed?(flush: LogFlush): void;
   recovered?(recovery: LogRecovery): void;
   lost?(loss: LogLoss): void;
+  /** One replica of a stream lacks messages. Its server is known if it was the leader. */
+  gap?(stream: string, server: string | undefined): void;
   /** The log rejects all appends after this error. The process should exit and recover. */
   failed?(log: string, cause: Error): void;
 }

@@ -93,7 +93,7 @@ export const INJECTED_BUGS = {
   'no-read-barrier': {
     description: 'queries do not wait for the rows of other members',
     afterStart({ member }) {
-      Object.assign(member.stores.rows.others!, { pass: async () => new Map() });
+      Object.assign(member.stores.rows.others!, { pass: async () => ({ due: new Map() }) });
     },
   },
   'metadata-overtrimmed': {

@@ -17,6 +17,8 @@ import { SimNats } from './sim-nats.ts';
 import { SimNetwork } from './sim-network.ts';
 import { SimTime } from './sim-time.ts';
 
+export const CELLS = ['one', 'two'] as const;
+
 const MB = 1024 * 1024;
 
 /** Listeners for the output of members. */
@@ -28,6 +30,8 @@ export interface CellEars {
 }
 
 export interface CellGround extends CellEars {
+  /** Present if there are two cells. The cells file assigns all accounts to the first. */
+  readonly cell?: (typeof CELLS)[number];
   readonly time: SimTime;
   readonly network: SimNetwork;
   readonly nats: SimNats;

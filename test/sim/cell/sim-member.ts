@@ -9,7 +9,7 @@ import { AuditLog } from '../../../src/access/api.ts';
 import { Readiness } from '../../../src/api/admin/api.ts';
 import { workerRoutes } from '../../../src/api/api.ts';
 import { BackupWatermark } from '../../../src/backup/api.ts';
-import { singleCell } from '../../../src/cells/api.ts';
+import { CellDirectory, singleCell } from '../../../src/cells/api.ts';
 import { memberToken } from '../../../src/cluster/api.ts';
 import { type Config, type MemberRole, readConfig } from '../../../src/host/config/config.ts';
 import type { Logger } from '../../../src/host/logger.ts';
@@ -29,7 +29,7 @@ import { STATE_UNKNOWN } from '../../../src/substrate/nats/api.ts';
 import { ACCOUNT } from '../../support/new-catalog.ts';
 import { apiRoute } from './api-route.ts';
 import { auditHolds, UNHELD_READ } from './hold-auditor.ts';
-import type { CellGround } from './sim-ground.ts';
+import { CELLS, type CellGround } from './sim-ground.ts';
 import { NatsClient } from './sim-nats.ts';
 import type { SimPlace } from './sim-network.ts';
 import { type MemberContext, simPlatform } from './sim-platform.ts';
@@ -44,6 +44,12 @@ const SNAPSHOT_RECORDS = 60;
 /** The configuration requires addresses and keys, but the simulated ports never use them. */
 const UNUSED_ADDRESS = '127.0.0.1:1';
 const DUMMY_KEY = { accessKeyId: 'simulated', secretAccessKey: 'simulated' };
+const TWO_CELLS = {
+  cells: new Map(CELLS.map((name) => [name, { name }])),
+  accounts: new Map(),
+  defaultCell: CELLS[0],
+  cachePeriodMinutes: 1,
+};
 
 export interface SimMember extends Member {
   readonly name: string;
@@ -57,7 +63,7 @@ export async function openMember(
   const { ground, name, process } = context;
   const place = ground.network.join(name, process);
   const parts: ServerDeps = {
-    config: configOf(context, role),
+    config: { ...configOf(context, role), cell: ground.cell },
     logger: loggerOf(ground, name),
     registry: new Registry(),
     readiness: new Readiness(),
@@ -70,7 +76,7 @@ export async function openMember(
     parts,
     storage,
     credentials: { keys: [DUMMY_KEY], file: undefined },
-    cells: singleCell(),
+    cells: ground.cell ? new CellDirectory(TWO_CELLS, ground.cell) : singleCell(),
     listen: async (deps) => listenAt(place, { name, parts, deps }),
   });
   auditHolds(member.stores.magnetic, (key) => parts.logger.error({ key }, UNHELD_READ));

@@ -189,7 +189,9 @@ export class SimNetwork {
       await this.reach(from, to);
       const place = this.#places.get(to);
       if (!place?.process.isAlive) throw new Error(`ECONNREFUSED ${to}`);
-      const route = place.routes.find(({ path }) => path === pathname);
+      const route = place.routes.find(
+        ({ path }) => path === pathname || path === pathname.replace(/\w+$/, '{step}'),
+      );
       if (route === undefined) throw new Error(`ECONNREFUSED ${to}: it is starting`);
       onConnected?.();
       const { broken, forget } = this.#broken(to, from, place.process);

@@ -4,6 +4,7 @@
  */
 import { ServiceError } from '../../../base/errors.ts';
 import { WRITE_RESPONSE_MS_MAX } from '../../../base/limits/write.ts';
+import { accountIsMoving } from '../../../catalog/api.ts';
 import type { CellDirectory } from '../../../cells/api.ts';
 import type { Workload } from '../../../cluster/api.ts';
 import { fanOut } from '../fan-out.ts';
@@ -208,7 +209,9 @@ function inOwnCell(handler: Handler, cells: CellDirectory): Handler {
   return (body, context) =>
     cells.isHere(context.accountId)
       ? handler(body, context)
-      : Promise.reject(wrongCell(context.accountId));
+      : Promise.reject(
+          cells.placementOf(context.accountId) ? accountIsMoving() : wrongCell(context.accountId),
+        );
 }
 
 function wrongCell(accountId: string): ServiceError {

@@ -18,7 +18,7 @@ import { SlotReader } from './slot-reader.ts';
 
 export interface ThreadCallsDeps {
   readonly callers: Pick<Callers, 'callerOf' | 'signingKeys'>;
-  readonly cells: Pick<CellDirectory, 'isHere'>;
+  readonly cells: Pick<CellDirectory, 'isHere' | 'placementOf'>;
   readonly operations: readonly Operation[];
   readonly ingest: Pick<Ingest, 'isAppendOnly'>;
   readonly lender: SnapshotLender;
@@ -101,7 +101,7 @@ export class ThreadCalls {
       const turn = turns?.enter('writes', { account, bytes: input.bodyBytes, isGone: () => false });
       begun = turn && (await turn);
       const caller = await this.#callerOf(sender, 'WriteRecords');
-      if (caller === undefined) return;
+      if (caller === undefined || !this.#isSettled(caller)) return;
       // To recognize its retry, the main thread has to know whether the client gets the response.
       const lacksId = !input.invocation && input.fencingTokens === '';
       if (lacksId && isAppend(ingest, caller.accountId, decoded)) return;
@@ -158,10 +158,17 @@ export class ThreadCalls {
   }
 
   async #outputOf({ kind, sender, input }: ReadCall): Promise<unknown> {
-    const { cells, lender } = this.#deps;
+    const { lender } = this.#deps;
     const caller = await this.#callerOf(sender, 'Query');
-    if (caller === undefined || !cells.isHere(caller.accountId)) return undefined;
+    if (caller === undefined || !this.#isSettled(caller)) return undefined;
     return kind === 'table' ? lender.tableOf(input, caller) : await this.#lend(input, caller);
+  }
+
+  /** The requests of other accounts take the path on which they are counted, held or forwarded. */
+  #isSettled({ accountId }: Caller): boolean {
+    const { cells } = this.#deps;
+    const placement = cells.placementOf(accountId);
+    return placement ? placement.phase === 'serving' : cells.isHere(accountId);
   }
 
   async #lend(loan: SnapshotLoan, caller: Caller): Promise<LentSnapshot | undefined> {

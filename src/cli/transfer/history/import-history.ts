@@ -1,6 +1,7 @@
 /**
- * `tessera import prometheus` and `tessera import victoriametrics`: copy the samples of another store
- * by remote write. A sample that is stored already is accepted again, so any step can be repeated.
+ * `tessera import prometheus` and `tessera import victoriametrics`: copy the samples of another
+ * store by remote write. A sample that is stored already is accepted again, so any step can be
+ * repeated.
  */
 
 import { existsSync, readFileSync, rmSync, statSync } from 'node:fs';

@@ -1,4 +1,7 @@
-/** Reads samples from other stores as the messages of remote write. Its functions throw CommandError. */
+/**
+ * Reads samples from other stores as the messages of remote write. Its functions throw
+ * CommandError.
+ */
 import { snappyCompress } from 'hyparquet-writer/src/snappy.js';
 import { decompressSnappy } from '../../../api/api.ts';
 import type { MsRange } from '../../../base/ms-ranges.ts';

@@ -18,6 +18,7 @@ it('a statement fails as soon as an object cannot be fetched, and stops its frag
     workerPool,
     readFragments,
     memory: {},
+    magnetic: { handed: { delete: async () => {} } },
     clock: systemClock,
   } as never);
   const exchange = { kind: 'exchange', to: 'processes', fragments: [{}] };

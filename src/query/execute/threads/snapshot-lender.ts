@@ -92,6 +92,7 @@ export class SnapshotLender {
   async lend(loan: SnapshotLoan, caller: Caller): Promise<LentSnapshot | undefined> {
     const { shared, catalog, clientTokens, newQueryId } = this.#options;
     const point = shared && (await passReadBarrier({ ...shared, catalog }));
+    if (point?.complete) return undefined;
     const { uses, rows: request, measures, needsLastRowsOnly } = loan;
     for (const [action, resource] of uses) caller.require(action, resource);
     const table = this.#entryOf(loan, caller);

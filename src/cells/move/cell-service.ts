@@ -1,0 +1,192 @@
+/**
+ * A cell's side of the CellApi. All state is in the catalog and the stores, so any member can
+ * answer.
+ */
+import { sumOf } from '../../base/arithmetic.ts';
+import { assertDefined } from '../../base/assert.ts';
+import { validation } from '../../base/errors.ts';
+import {
+  type Catalog,
+  type CatalogRecord,
+  type CatalogState,
+  type Phase,
+  PLACEMENT_FORMAT,
+  type Placement,
+  storedFiles,
+  tablesOfAccount,
+} from '../../catalog/api.ts';
+import type { Clock } from '../../host/clock.ts';
+import { generationsOf } from '../../tiles/api.ts';
+import type { Attempt, CellApi, CellLoad, OfAccount, PlaceRequest } from '../cell-api.ts';
+import type { CellDirectory } from '../cell-directory.ts';
+import { AccountFiles, type AccountFilesDeps } from './account-files.ts';
+import { imageOf } from './account-image.ts';
+import { decidePlacement, hasDataAlready, hotTiles, overtaken } from './decide-placement.ts';
+
+export interface CellServiceDeps extends AccountFilesDeps {
+  readonly cells: CellDirectory;
+  readonly catalog: Catalog;
+  readonly clock: Clock;
+  readonly store: string | undefined;
+  readonly usage: () => Omit<CellLoad, 'accounts'>;
+  /** Whether any member is still serving a write request of the account. */
+  readonly isWriting: (accountId: string) => Promise<boolean>;
+  readonly olderMembers: (format: number) => readonly string[];
+  /** Resolves when all members have applied what has been recorded. */
+  readonly catalogBarrier: () => Promise<void>;
+}
+
+export function cellService(deps: CellServiceDeps): CellApi {
+  const { catalog, cells, store, magnetic } = deps;
+  const filesOf = ({ accountId }: OfAccount) => new AccountFiles(deps, accountId);
+  const current = async (request: OfAccount) => {
+    await catalog.catchUp();
+    return keyOf(catalog, request);
+  };
+  const receiving = async (attempt: Attempt) => {
+    await catalog.catchUp();
+    return placementIn(catalog, attempt, 'receiving');
+  };
+  const install = async (attempt: Attempt, recordOf: (state: CatalogState) => CatalogRecord) => {
+    await catalog.catchUp();
+    await catalog.changeForMove((state) => {
+      placementIn(catalog, attempt, 'installing', state);
+      return recordOf(state);
+    });
+  };
+  return {
+    keys: async () =>
+      catalog
+        .accounts()
+        .flatMap(({ accountId, state }) =>
+          [...state.users.values()].flatMap(({ keys }) =>
+            keys.map(({ id }) => [id, accountId] as const),
+          ),
+        ),
+    load: async () => ({ ...deps.usage(), accounts: accountLoads(catalog) }),
+    async status(request) {
+      const account = await current(request);
+      return {
+        cell: cells.localCell ?? '',
+        store,
+        placement: catalog.state.placements.get(account),
+      };
+    },
+    place: (request) => place(deps, request),
+    async seal(request) {
+      const account = await current(request);
+      const { before = catalog.state.next.tile } = request;
+      const isOld = (generation: number | undefined) =>
+        generation !== undefined && generation < before;
+      const tiles = hotTiles(catalog.state, account).filter((tile) =>
+        generationsOf(tile).some(isOld),
+      );
+      for (const { id: tile } of tiles.filter(({ active }) => isOld(active)))
+        await catalog.changeTiles((state) =>
+          isOld(state.tiles.tile(tile)?.active)
+            ? { v: 1, kind: 'generation-frozen', tile }
+            : undefined,
+        );
+      return { before, left: tiles.length };
+    },
+    image: (request) =>
+      current(request).then((account) => imageOf(catalog.state, account, magnetic)),
+    userFiles: (request) => filesOf(request).userFiles(),
+    async received(attempt) {
+      const { tables = [] } = await receiving(attempt);
+      return await filesOf(attempt).objectKeys(tables.map(([, ours]) => ours));
+    },
+    read: (request) => filesOf(request).read(request.file, request.offset),
+    write: (chunk, bytes) => receiving(chunk).then(() => filesOf(chunk).write(chunk, bytes)),
+    tidy: (request) =>
+      receiving(request).then(() => filesOf(request).tidy(request.buckets, request.deleted)),
+    define: ({ text, isLast, ...attempt }) =>
+      install(attempt, () => ({
+        v: 1,
+        kind: 'account-received',
+        account: keyOf(catalog, attempt),
+        text,
+        isLast,
+      })),
+    fill: (request) => install(request, (state) => filledTiles(state, request, deps.clock.nowMs())),
+  };
+}
+
+function keyOf(catalog: Catalog, { accountId }: OfAccount): string {
+  if (!/^\d{12}$/.test(accountId)) throw validation('an account has twelve digits');
+  return catalog.forAccount(accountId).state.account;
+}
+
+function placementIn(
+  catalog: Catalog,
+  attempt: Attempt,
+  phase: Phase,
+  state = catalog.state,
+): Placement {
+  const placement = state.placements.get(keyOf(catalog, attempt));
+  if (placement?.phase !== phase || placement.epoch !== attempt.epoch) throw overtaken();
+  return placement;
+}
+
+export async function place(
+  deps: CellServiceDeps,
+  request: PlaceRequest,
+): Promise<Placement | string> {
+  const { catalog, cells, clock, ownBuckets } = deps;
+  const older = deps.olderMembers(PLACEMENT_FORMAT);
+  if (older.length > 0)
+    throw validation(`accounts can move once these members are upgraded: ${older.join(', ')}`);
+  await catalog.catchUp();
+  const { accountId, phase, cell } = request;
+  const account = keyOf(catalog, request);
+  if (phase === 'paused' && !cells.all.has(cell)) return `its cells file to list ${cell}`;
+  const isFencing = phase === 'fenced' && cells.placementOf(accountId)?.phase === 'paused';
+  if (isFencing && (await deps.isWriting(accountId))) return 'the writes that are under way';
+  if (!catalog.state.placements.has(account)) {
+    if (cells.isHere(accountId) !== (phase === 'leaving'))
+      throw validation(`its cells file assigns the account to ${cells.cellOf(accountId).name}`);
+    if (phase === 'receiving' && (await ownBuckets?.(accountId).buckets())?.length)
+      throw hasDataAlready();
+  }
+  let placement: Placement | string = '';
+  await catalog.changeForMove((state) => {
+    placement = decidePlacement(state, account, request, clock.nowMs());
+    return typeof placement === 'string'
+      ? undefined
+      : { v: 1, kind: 'account-placed', account, placement };
+  });
+  await deps.catalogBarrier();
+  return placement;
+}
+
+function filledTiles(
+  state: CatalogState,
+  request: Parameters<CellApi['fill']>[0],
+  atMs: number,
+): CatalogRecord {
+  const ids = new Set(request.tiles.map(({ table }) => table));
+  const byTable = new Map([...ids].map((id) => [id, state.tiles.resident(id)]));
+  const tiles = request.tiles.map(({ table, position, added, deleted }) => {
+    const { id } = assertDefined(byTable.get(table)?.[position], 'a tile of the account');
+    return { tile: id, removed: [], added, deleted };
+  });
+  const { purged } = request;
+  return { v: 1, kind: 'rows-changed', rows: 0, atMs, tiles, ...(purged && { purged }) };
+}
+
+function accountLoads(catalog: Catalog): CellLoad['accounts'] {
+  const { state } = catalog;
+  return catalog.accounts().map(({ accountId, state: { account } }) => {
+    const tables = tablesOfAccount(state, account);
+    const { objects, manifests } = storedFiles(
+      state,
+      tables.map(({ id }) => id),
+    );
+    return {
+      accountId,
+      tables: tables.filter(({ droppedMs }) => droppedMs === undefined).length,
+      bytes: sumOf(objects, ({ bytes }) => bytes) + sumOf(manifests, ({ totals }) => totals.bytes),
+      placement: state.placements.get(account),
+    };
+  });
+}

@@ -1,0 +1,50 @@
+/** Builds a member's part in the moves of accounts between cells. */
+import {
+  type CellApi,
+  type CellDirectory,
+  cellService,
+  hasOpenWrites,
+  startMoveUpkeep,
+} from '../cells/api.ts';
+import type { ServerDeps } from './deps.ts';
+import { isFirst, runningMembers } from './rows.ts';
+import type { Storage } from './storage.ts';
+import type { Stores } from './stores.ts';
+
+export interface Moves {
+  readonly service: CellApi;
+  stop(): Promise<unknown>;
+}
+
+export function startMoves(
+  { config, platform, logger }: ServerDeps,
+  { objects, cluster }: Storage,
+  stores: Stores,
+  cells: CellDirectory,
+): Moves {
+  const { rows } = stores;
+  const { disk, clock, timers } = platform;
+  const deps = {
+    ...stores,
+    objects,
+    cells,
+    disk,
+    clock,
+    timers,
+    logger,
+    store: config.store && (config.store.endpoint ?? 'Amazon S3'),
+    usage: () => ({
+      members: runningMembers(rows).length,
+      memoryShare: rows.memory.usage().usedBytes / config.memoryStoreBytesMax,
+    }),
+    isWriting: async (accountId: string) =>
+      cluster
+        ? hasOpenWrites(cluster.bus, runningMembers(rows), accountId)
+        : cells.openWrites.has(accountId),
+    olderMembers: rows.olderMembers,
+    catalogBarrier: async () => await rows.catalogBarrier?.pass(),
+    isOurs: () => isFirst(rows.memory),
+  };
+  const stops = [startMoveUpkeep(deps), cluster && cells.openWrites.serve(cluster.bus, rows.name)];
+  return { service: cellService(deps), stop: () => Promise.all(stops.map((stop) => stop?.())) };
+}
