@@ -25,6 +25,7 @@ export const LIMIT_MODULES = [
   'substrate',
   'backup',
   'cluster',
+  'cells',
   'memory',
   'time',
 ].map((name) => `base/limits/${name}`);

@@ -82,15 +82,16 @@ export async function clusterStorage(options: ClusterStorageOptions): Promise<St
   const streamPrefix = `tessera-${space}-`;
   const deps = { name: `tessera ${zone}`, near: zone, onWarning, onState, streamPrefix, security };
   const connection = await connectNats({ ...cluster.nats, ...deps });
-  await checkDeployment(cluster, dataDir, () =>
-    streamNames(connection).catch((error) => explain(error, state)),
-  );
   const objects = await openS3Objects({
     ...machine,
     access: { ...store, region },
     bucket,
     prefix: space,
     onSilence: (sentence) => onWarning(`${sentence}; waiting for it`),
+  });
+  await checkDeployment(cluster, dataDir, {
+    objects,
+    streamNames: () => streamNames(connection).catch((error) => explain(error, state)),
   });
   const bus = new NatsBus(connection, space);
   const forBackup = { ...machine, bus, member: cluster.member ?? zone, natsState: () => state };

@@ -60,6 +60,10 @@ test('a cluster that becomes a cell does not start empty', async () => {
     'add --deployment cell to keep its tables',
   );
   await expect(start('one-b', 'b', 'one')).rejects.toThrow('add --deployment cell to join it');
+  await parts.s3.newBucket('other');
+  await expect(parts.startProcess('one-a', 'a', ['--bucket', 'other'])).rejects.toThrow(
+    'correct --bucket',
+  );
 });
 
 test('an account moves under writes, and its cell starts while the cells file is unavailable', async ({

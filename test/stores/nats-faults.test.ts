@@ -35,6 +35,19 @@ beforeAll(async () => {
 afterAll(async () => await servers?.dispose());
 
 describe('log on JetStream', () => {
+  it('asks other leaders for a missing message, and names the stream if none has it', async () => {
+    const [connection, name, asked] = [await servers.connect(), 'with-gap', new Set()];
+    const lane = await StreamLane.of({ connection, name, onGap: (_, server) => asked.add(server) });
+    await lane.make();
+    await lane.end();
+    for (const byte of [1, 2, 3]) await lane.append(Uint8Array.of(byte), APPEND_MS_MAX);
+    await connection.request(`$JS.API.STREAM.MSG.DELETE.${name}`, '{"seq":2}', {
+      timeout: APPEND_MS_MAX,
+    });
+    await expect(lane.leader.next(2)).rejects.toThrow(name);
+    expect(asked.size).toBeGreaterThan(1);
+  });
+
   it("places its lane leaders in the two zones other than the owner's", async () => {
     space = 'apart';
     const log = await open('b');

@@ -11,6 +11,7 @@
 import { once } from 'node:events';
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
+import { Writable } from 'node:stream';
 
 const HOST = '127.0.0.1';
 /** The positions of columns in a line of /proc/net/tcp. */
@@ -30,6 +31,9 @@ export class Network {
   /** Names by connection, keyed as in callOf(). Valid only for this turn of the event loop. */
   #callers: ReadonlyMap<string, string> | undefined;
 
+  /** Returns the time that bytes take in each direction. It applies to later connections. */
+  delayMs: Ends['delayMs'];
+
   /** From now on the process is known by this name, which others may have had before it. */
   join(name: string, pid: number): void {
     this.#names.set(pid, name);
@@ -39,7 +43,12 @@ export class Network {
   async open(name: string, port: number): Promise<number> {
     const door = createServer({ pauseOnConnect: true }, (near) => {
       const call = callOf(near.remotePort ?? 0, near.localPort ?? 0);
-      const wire = new Wire(near, { from: () => this.#callerOf(call), to: name, port });
+      const wire = new Wire(near, {
+        from: () => this.#callerOf(call),
+        to: name,
+        port,
+        delayMs: this.delayMs,
+      });
       this.#wires.add(wire);
       wire.obey(this.#isCut);
     }).listen(0, HOST);
@@ -104,6 +113,7 @@ interface Ends {
   readonly to: string;
   /** Where `to` listens. */
   readonly port: number;
+  readonly delayMs?: ((from: string, to: string) => number) | undefined;
 }
 
 /** One proxied connection. */
@@ -133,8 +143,9 @@ class Wire {
     this.#isCut = isCut;
     if (this.#far === undefined && !this.isCut) this.#connect();
     if (this.#far === undefined) return;
-    carry(this.#near, this.#far, !this.#isCutThere);
-    carry(this.#far, this.#near, !this.#isCutBack);
+    const delayMs = this.#ends.delayMs?.(this.#caller, this.#ends.to);
+    carry(this.#near, this.#far, !this.#isCutThere, delayMs);
+    carry(this.#far, this.#near, !this.#isCutBack, delayMs);
   }
 
   end(): void {
@@ -163,11 +174,20 @@ class Wire {
   }
 }
 
-function carry(source: Socket, target: Socket, passes: boolean): void {
-  source.unpipe(target);
+function carry(source: Socket, target: Socket, passes: boolean, delayMs = 0): void {
+  source.unpipe();
   if (!passes) return;
   if (source.destroyed) target.destroySoon();
-  else source.pipe(target);
+  else source.pipe(delayMs === 0 ? target : delayed(target, delayMs));
+}
+
+function delayed(target: Socket, delayMs: number): Writable {
+  return new Writable({
+    write(bytes, _, done) {
+      setTimeout(() => target.write(bytes), delayMs);
+      done();
+    },
+  });
 }
 
 function filesOf(pid: number): readonly string[] {

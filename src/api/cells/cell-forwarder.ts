@@ -64,7 +64,7 @@ export class CellForwarder {
       return undefined;
     return this.#cellFor(exchange, key).then(
       (cell) => cell && handlerOf(() => this.#forward(exchange, cell)),
-      (error: unknown) => handlerOf(() => discardBody(request).then(() => Promise.reject(error))),
+      (error: unknown) => ({ serve: () => discardBody(request).then(() => Promise.reject(error)) }),
     );
   };
 

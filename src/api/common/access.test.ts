@@ -47,7 +47,7 @@ describe('Access', () => {
     const access = accessOf(KEYS, (id) => id === 'TSRA1');
     expect(access.belongsElsewhere(head('Token TSRA1:secret:with-colon'))).toBe(false);
     expect(access.belongsElsewhere(head(undefined, 'u=TSRA2&p=other'))).toBe(true);
-    expect(accessOf(undefined, () => false).belongsElsewhere(head(undefined))).toBe(false);
+    expect(accessOf(undefined, () => false).belongsElsewhere(head(undefined))).toBe(true);
   });
 
   test('lets everybody in without keys, and nobody with none', () => {

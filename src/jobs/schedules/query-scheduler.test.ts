@@ -84,6 +84,18 @@ async function everyMinute(name = 'each'): Promise<ScheduledQueryEntry> {
 }
 
 describe('QueryScheduler', () => {
+  test('makes a run only while its cell serves the account', async () => {
+    await everyMinute();
+    let isHere = false;
+    const schedules = scheduler(undefined, clock, { isHere: () => isHere });
+    clock.advance(MINUTE);
+    await schedules.settle();
+    expect(runs).toEqual([]);
+    isHere = true;
+    await schedules.settle();
+    expect(runs).toHaveLength(1);
+  });
+
   test('makes each run once, in order, and the last ones of many that were missed', async () => {
     await everyMinute();
     const schedules = scheduler();

@@ -6,8 +6,8 @@
  *     a series   · · · · · · · · · · · · ▓▓▓▓▓▓│            ▓ kept for the next window
  *                                          its watermark
  *
- * Objects that share their times mostly have different series. If samples pile up, the keys of those
- * objects are read ahead, so that each series waits only for the ones that have it.
+ * Objects that share their times mostly have different series. If samples pile up, the keys of
+ * those objects are read ahead, so that each series waits only for the ones that have it.
  */
 import { sumOf } from '../../base/arithmetic.ts';
 import { PROMQL_SERIES_MAX } from '../../base/limits/promql.ts';

@@ -25,5 +25,5 @@ export async function scriptedCell() {
   const run = (sql: string) => sdk.execute(sql, sdk.newToken());
   const one = async (sql: string) => (await sdk.query(sql))[0]?.[0];
   const pauseOne = (ms: number) => cell.processOf(ZONES[random.integer(ZONES.length)]!).pause(ms);
-  return { ground, random, time, sdk, run, one, pauseOne };
+  return { ground, cell, random, time, sdk, run, one, pauseOne };
 }

@@ -1,0 +1,17 @@
+/** What a cell leaves alone while one of its zones is out. */
+import { expect, test } from 'vitest';
+import { scriptedCell } from './scripted-cell.ts';
+
+test('an owner in the zone of the new metadata leader keeps its shards until the lost zone is back', async () => {
+  const { ground, cell, time } = await scriptedCell();
+  const ownersLater = async () => {
+    await time.until(time.sleep(20_000), 30_000);
+    return [...new Set(cell.members[0]!.stores.catalog.state.owners.values())].sort();
+  };
+  expect(await ownersLater()).toEqual(['m-b', 'm-c']);
+  cell.kill('a');
+  ground.leaderZone = 'b';
+  expect(await ownersLater()).toEqual(['m-b', 'm-c']);
+  await cell.settle();
+  expect(await ownersLater()).toEqual(['m-a', 'm-c']);
+});
