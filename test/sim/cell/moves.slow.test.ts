@@ -82,7 +82,7 @@ function commandOf(cells: readonly SimCell[], fatalStep?: string): AccountMove {
       const result = await cellClient(post, `http://${nameOf(zone)}`, () =>
         abortAfter(timers, 30_000),
       )(step, ...request);
-      if (isDead || (Object(request[0]).phase ?? step) !== fatalStep) return result;
+      if (isDead || (Object(request[0]).phase ?? step) !== fatalStep) return result as never;
       isDead = true;
       cell.kill(zone);
       time.after(1000, () => cell.start(zone));
