@@ -38,7 +38,6 @@ const NOT_RUN: Readonly<Record<string, string>> = {
   'kubectl ': 'needs Kubernetes',
   'rm -f tessera.env':
     'leaves a server behind; test/operations/containers.test.ts runs it, and ends that',
-  'cp -a /var/lib/tessera/cell1': 'is for machines of these addresses, as the one before',
 };
 
 /** These commands run until they are stopped, while the rest of the document is tried out. */

@@ -31,6 +31,10 @@ const DAY = 86_400_000;
 const recipe = (guide: string, text: string) => codeBlockWith(`docs/guides/${guide}.md`, text);
 
 const SQL = {
+  rooms: recipe('alerting', 'CREATE TABLE plant.rooms'),
+  resolutions: recipe('long-term-metrics', 'CREATE MATERIALIZED VIEW metrics.every_5m'),
+  seriesCounts: recipe('long-term-metrics', 'SELECT kind, name, count'),
+  seriesLimits: recipe('long-term-metrics', 'ALTER TABLE metrics.prometheus SET PROPERTIES series'),
   alter: recipe('alter-tables', 'RENAME COLUMN'),
   uniteColumns: recipe('alter-tables', 'coalesce('),
   convert: recipe('alter-tables', 'SET DATA TYPE'),
@@ -142,6 +146,23 @@ test('every SQL block of the README and the guides is run here, or has a reason 
     .map(({ code }) => code);
   const covered = [...Object.values(SQL), ...cookbook, ...NOT_RUN];
   expect(sql.filter((code) => !covered.includes(code))).toEqual([]);
+});
+
+test('alerting.md keeps a limit for each room', async () => {
+  for (const sql of ['CREATE SCHEMA plant', ...statementsOf(SQL.rooms)]) await rows(sql);
+  expect(await rows('SELECT count(*) FROM plant.rooms')).toEqual([['2']]);
+});
+
+test('long-term-metrics.md downsamples a table, and finds and removes a job', async () => {
+  await rows('CREATE SCHEMA metrics');
+  await rows(
+    "CREATE TABLE metrics.prometheus AS SELECT ago(1m) AS time, 'faulty' AS job, 1e0 AS up",
+  );
+  for (const sql of statementsOf(SQL.resolutions)) await rows(sql);
+  expect(await rows(SQL.seriesCounts)).toContainEqual(['job', 'faulty', '1']);
+  for (const sql of statementsOf(SQL.seriesLimits)) await rows(sql);
+  expect(await rows(SQL.seriesCounts)).not.toContainEqual(['job', 'faulty', '1']);
+  for (const view of ['every_1h', 'every_5m']) await rows(`DROP MATERIALIZED VIEW metrics.${view}`);
 });
 
 test('create-and-insert.md creates, fills and alters a table', async () => {

@@ -337,7 +337,7 @@ describe('CREATE TABLE … AS', () => {
     const name = await newTable();
     await rows(`INSERT INTO ${name} VALUES (${T1}, 'earlier', 1)`);
     await rows(`DROP TABLE ${name}`);
-    for (const value of ["rpad('', IF(a = 900, 3000, 1), 'x')", '1 / (a - 900)']) {
+    for (const value of ["rpad('', IF(a = 900, 13000, 1), 'x')", '1 / (a - 900)']) {
       const { message } = await errorOf(`CREATE TABLE ${name} AS ${generated(3, value)}`);
       expect(message).toMatch(/(bytes in total|by zero)\. The table was not created\.$/);
       await expect(count(name)).rejects.toThrow('does not exist');

@@ -304,7 +304,7 @@ describe('rows in objects', () => {
   });
 });
 
-test('a negative zero loses its sign in an object, and no other zero gets it', async () => {
+test('a negative zero keeps its sign in an object, and no other zero gets it', async () => {
   await life.createTable('zeros', retention(1, 30));
   const now = await life.now();
   const zero = (MeasureValue: string, at: number) => ({
@@ -316,7 +316,7 @@ test('a negative zero loses its sign in an object, and no other zero gets it', a
   const all = 'SELECT measure_value::double FROM life.zeros ORDER BY time';
   expect(await life.rows(all)).toEqual([['-0.0'], ['0.0']]);
   await life.advance('3h');
-  expect(await life.rows(all)).toEqual([['0.0'], ['0.0']]);
+  expect(await life.rows(all)).toEqual([['-0.0'], ['0.0']]);
 });
 
 describe('a result that is being read', () => {

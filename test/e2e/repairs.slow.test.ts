@@ -231,7 +231,7 @@ describe('UPDATE of a dimension', () => {
     ["life.clash SET host = NULL, rack = 'r'", "The partition key 'host' is required"],
     ['life.moved SET host = NULL', 'At least one dimension'],
     ["life.moved SET rack = ''", 'cannot be empty'],
-    ["life.moved SET rack = rpad('', 2048, 'x')", 'at most 2048 bytes'],
+    ["life.moved SET rack = rpad('', 12288, 'x')", 'at most 12288 bytes'],
     ['life.moved SET rack = CAST(n AS varchar)', 'only on dimensions'],
     ['life.moved SET rack = CAST(random() AS varchar)', 'only on dimensions'],
     ["life.moved SET rack = 'r', n = 1", 'either measures or dimensions'],

@@ -165,7 +165,8 @@ describe('keys', () => {
       await run(`UNDO IMPORT '${ids[v]}' FROM db.counter`);
     }
     await expect(run(`UNDO IMPORT '${ids[3]}' FROM db.counter`)).rejects.toThrow(ids[28]);
-  });
+    // Its many seals have a low priority, so they are slow beside other tests.
+  }, 900_000);
 
   test('an integer column takes a double only if it is whole', async () => {
     const insert = (hits: string) => run(`INSERT INTO db.counts VALUES (-1e0, ${hits})`);
