@@ -205,10 +205,12 @@ describe('input that is not valid HTTP', () => {
     expect(await raw('\u0000\u0001nonsense\r\n\r\n')).toMatch(/^HTTP\/1\.1 400 [\s\S]*__type/);
   });
 
-  test('is logged once if it is a TLS handshake', async () => {
+  test('is logged at most once by each thread if it is a TLS handshake', async () => {
     const https = server.url.replace('http:', 'https:');
-    for (let times = 0; times < 2; times++) await expect(fetch(https)).rejects.toThrow();
-    expect(server.log().match(/a client speaks TLS to this port, which has none/g)).toHaveLength(1);
+    for (let times = 0; times < 5; times++) await expect(fetch(https)).rejects.toThrow();
+    expect(
+      server.log().match(/a client speaks TLS to this port, which has none/g)?.length,
+    ).toBeOneOf([1, 2]);
   });
 
   test('gets a 431 when its headers are too large', async () => {
