@@ -5,6 +5,7 @@
  *     Retry-Attempt: 1                         Prometheus, on retries only
  */
 import { hash32 } from '../base/hash.ts';
+import { CLOCK_OFF_MS_MAX } from '../base/limits/cluster.ts';
 
 export function isSentAgain(
   headers: Readonly<Record<string, string | readonly string[] | undefined>>,
@@ -36,4 +37,15 @@ export function gatewayIdOf(fencingTokens: string): string | undefined {
 
 export function hasEarlierAttempts(fencingTokens: string): boolean {
   return fencingTokens.includes('!');
+}
+
+/** A gateway adds the times of its first attempt and of this one. Earlier releases ignore them. */
+export function withAttemptTimes(fencingTokens: string, firstMs: number, nowMs: number): string {
+  return `${fencingTokens};at=${Math.floor(firstMs)}/${Math.floor(nowMs)}`;
+}
+
+/** Returns undefined unless the gateway's clock agrees with `nowMs`, as those of members must. */
+export function firstAttemptMs(fencingTokens: string, nowMs: number): number | undefined {
+  const [, firstMs, sentMs] = /;at=(\d{13})\/(\d{13})/.exec(fencingTokens) ?? [];
+  return Math.abs(Number(sentMs) - nowMs) <= CLOCK_OFF_MS_MAX ? Number(firstMs) : undefined;
 }

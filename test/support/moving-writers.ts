@@ -26,7 +26,7 @@ export async function writeDuring(signer: Signer, work: () => Promise<unknown>):
     expect(response.status, await response.text()).toBe(204);
   };
   const writers = [
-    (host: string) => post('/api/v2/write?bucket=live', `log,host=${host} v=1 ${Date.now()}000000`),
+    (host: string) => post('/api/v2/write?bucket=live', `log,host=${host} v=1`),
     (host: string) => {
       const body = compressed(
         requestOf([{ labels: { __name__: 'up', host }, samples: [[1, BigInt(Date.now())]] }]),

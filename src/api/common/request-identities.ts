@@ -8,8 +8,8 @@
  */
 import { randomUUID } from 'node:crypto';
 import { isTransient, ServiceError } from '../../base/errors.ts';
-import { type Clock, nowNanos } from '../../host/clock.ts';
-import { gatewayIdOf } from '../../host/sent-again.ts';
+import { type Clock, ManualClock, nowNanos } from '../../host/clock.ts';
+import { firstAttemptMs, gatewayIdOf } from '../../host/sent-again.ts';
 import { type SentRequest, UnfinishedRequests } from './unfinished-requests.ts';
 
 /** What all attempts of a request have in common. */
@@ -36,13 +36,21 @@ export class RequestIdentities {
     this.#unfinished = new UnfinishedRequests(clock);
   }
 
+  /** A manual clock stands still between attempts, and gateways do not follow it. */
+  #gatewayNanos({ fencingTokens }: ArrivedRequest): bigint | undefined {
+    if (this.#clock instanceof ManualClock) return undefined;
+    const ms = firstAttemptMs(fencingTokens, this.#clock.nowMs());
+    return ms === undefined ? undefined : BigInt(ms) * 1_000_000n;
+  }
+
   /** Runs one attempt. A client that leaves may send its retry while `write` is still running. */
   async attempt<T>(
     request: ArrivedRequest,
     write: (identity: RequestIdentity) => Promise<T>,
   ): Promise<T> {
     const [origin, nanos] = [gatewayIdOf(request.fencingTokens), nowNanos(this.#clock)];
-    if (origin !== undefined) return await write({ origin, nanos });
+    if (origin !== undefined)
+      return await write({ origin, nanos: this.#gatewayNanos(request) ?? nanos });
     const identity = this.#unfinished.take(request) ?? { origin: randomUUID(), nanos };
     let isRemembered = false;
     const remember = (): void => {

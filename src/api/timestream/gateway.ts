@@ -29,7 +29,7 @@ import { WRITE_RESPONSE_MS_MAX } from '../../base/limits/write.ts';
 import { type Member, type MemberChoice, newAttempt } from '../../cluster/api.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Outgoing } from '../../host/outgoing.ts';
-import { FENCING_TOKENS } from '../../host/sent-again.ts';
+import { FENCING_TOKENS, withAttemptTimes } from '../../host/sent-again.ts';
 import type { Timers } from '../../host/timers.ts';
 import type { Exchange } from '../../http/exchange.ts';
 import type { HttpRequest } from '../../http/messages.ts';
@@ -61,6 +61,12 @@ interface Call {
   readonly signal: AbortSignal;
 }
 
+interface Attempts {
+  /** Lines without a time of their own get this one, in every attempt. */
+  readonly firstMs: number;
+  revoked: string;
+}
+
 /** The path prefix of member-to-member routes. */
 const MEMBER_PATHS = '/member/';
 /**
@@ -85,8 +91,8 @@ export class Gateway implements RouteHandler {
     max: DISCONNECTED_MAX,
     ttl: QUERY_RETURN_MS_MAX,
   });
-  /** The revoked tokens of each write that its client may retry. */
-  readonly #unfinished: UnfinishedRequests<string>;
+  /** The attempts of each write that its client may retry. */
+  readonly #unfinished: UnfinishedRequests<Attempts>;
 
   constructor(options: GatewayOptions) {
     this.#options = options;
@@ -115,11 +121,11 @@ export class Gateway implements RouteHandler {
   /** Throws ServiceUnavailableException if no member responds. */
   async forward(call: Call): Promise<MemberResponse> {
     const { request, body, signal } = call;
+    const none = { firstMs: this.#options.clock.nowMs(), revoked: '' };
     const hasId = request.headers['amz-sdk-invocation-id'] !== undefined;
-    if (hasId || workloadOf(request) !== 'ingest')
-      return await this.#attempt(call, { revoked: '' });
+    if (hasId || workloadOf(request) !== 'ingest') return await this.#attempt(call, none);
     const sent = { target: `${request.url}`, body };
-    const attempts = { revoked: this.#unfinished.take(sent) ?? '' };
+    const attempts = this.#unfinished.take(sent) ?? none;
     let isAnswered = false;
     try {
       const response = await this.#attempt(call, attempts);
@@ -127,12 +133,12 @@ export class Gateway implements RouteHandler {
         response.status < SERVER_ERROR && response.status !== THROTTLED && !signal.aborted;
       return response;
     } finally {
-      if (!isAnswered && attempts.revoked !== '') this.#unfinished.add(sent, attempts.revoked);
+      if (!isAnswered && attempts.revoked !== '') this.#unfinished.add(sent, attempts);
     }
   }
 
   /** Adds each attempt that has reached a member to `attempts`. */
-  async #attempt(call: Call, attempts: { revoked: string }): Promise<MemberResponse> {
+  async #attempt(call: Call, attempts: Attempts): Promise<MemberResponse> {
     const { members, clock, timers } = this.#options;
     if (call.request.url?.startsWith(MEMBER_PATHS)) throw unknownOperation();
     const untilMs = clock.elapsedMs() + WRITE_RESPONSE_MS_MAX;
@@ -156,7 +162,8 @@ export class Gateway implements RouteHandler {
       }
       tried.add(member.url);
       const attempt = newAttempt(attempts.revoked);
-      const outcome = await this.#send(member, call, attempt.tokens);
+      const tokens = withAttemptTimes(attempt.tokens, attempts.firstMs, clock.nowMs());
+      const outcome = await this.#send(member, call, tokens);
       // Even a member that has responded may have given up on rows that it forwarded.
       if (outcome !== 'unreached') attempts.revoked = attempt.revoke(attempts.revoked);
       if (call.signal.aborted) this.#remember(call, member);
