@@ -20,7 +20,7 @@ import { targetOf } from '../../http/request-info.ts';
 import type { Route, RouteHandler } from '../../http/route.ts';
 import { claimedKey } from '../../http/sigv4/authorization.ts';
 import { presentedBy } from '../common/access.ts';
-import { relay } from '../results/streamed-response.ts';
+import { relayResponse } from '../results/streamed-response.ts';
 import { workloadOf } from '../timestream/workload.ts';
 
 export interface CellForwarderOptions {
@@ -106,7 +106,7 @@ export class CellForwarder {
 
   async #forward(exchange: Exchange, { name, addresses }: Cell): Promise<undefined> {
     const { cells, outgoing } = this.#options;
-    const { request, response } = exchange;
+    const { request } = exchange;
     const url = addresses?.[workloadOf(request) === 'query' ? 'query' : 'ingest'];
     if (url === undefined || viaOf(request).length >= CELL_HOPS_MAX)
       throw unavailable('The cells disagree about which of them serves the account.');
@@ -122,10 +122,7 @@ export class CellForwarder {
     try {
       const proxied = await outcome;
       if (typeof proxied === 'string') throw unavailable(`The cell ${name} does not answer.`);
-      exchange.closeIfDraining();
-      response.writeHead(proxied.status, proxied.reason, [...proxied.headers]);
-      if (proxied.stream === undefined) response.end(proxied.body);
-      else await relay(proxied.stream, exchange, cancellation.signal);
+      await relayResponse(proxied, exchange, cancellation.signal);
     } finally {
       cancellation.end();
       request.unpipe().resume();

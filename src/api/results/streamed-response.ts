@@ -7,6 +7,7 @@ import { ServiceError } from '../../base/errors.ts';
 import { RESULT_SILENCE_MS_MAX } from '../../base/limits/requests.ts';
 import { closeWhenSilent } from '../../host/silent-socket.ts';
 import type { Exchange } from '../../http/exchange.ts';
+import type { MemberResponse } from '../../http/proxy-to-member.ts';
 
 type Connection = Pick<Exchange, 'request' | 'response'>;
 
@@ -40,11 +41,7 @@ export function finish({ request, response }: Connection, pieces: readonly Uint8
 }
 
 /** Copies a member's response to the client. Throws if it is incomplete. */
-export async function relay(
-  source: Readable,
-  client: Connection,
-  signal: AbortSignal,
-): Promise<void> {
+async function relay(source: Readable, client: Connection, signal: AbortSignal): Promise<void> {
   const stop = (): void => void source.destroy();
   signal.addEventListener('abort', stop, { once: true });
   if (signal.aborted) stop();
@@ -56,4 +53,16 @@ export async function relay(
     signal.removeEventListener('abort', stop);
   }
   finish(client, []);
+}
+
+/** Sends on what a member or another cell has answered. */
+export async function relayResponse(
+  proxied: MemberResponse,
+  exchange: Exchange,
+  signal: AbortSignal,
+): Promise<void> {
+  exchange.closeIfDraining();
+  exchange.response.writeHead(proxied.status, proxied.reason, [...proxied.headers]);
+  if (proxied.stream === undefined) exchange.response.end(proxied.body);
+  else await relay(proxied.stream, exchange, signal);
 }

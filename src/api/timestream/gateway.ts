@@ -41,7 +41,7 @@ import { unknownOperation } from '../../http/respond.ts';
 import type { RouteHandler } from '../../http/route.ts';
 import { UnfinishedRequests } from '../common/unfinished-requests.ts';
 import { RESULTS_PATH } from '../results/result-request.ts';
-import { relay } from '../results/streamed-response.ts';
+import { relayResponse } from '../results/streamed-response.ts';
 import { isIdempotent } from './idempotency.ts';
 import { namedTableOf } from './named-table.ts';
 import { workloadOf } from './workload.ts';
@@ -100,7 +100,7 @@ export class Gateway implements RouteHandler {
   }
 
   async serve(exchange: Exchange): Promise<undefined> {
-    const { request, response } = exchange;
+    const { request } = exchange;
     const body = await readBody(request, exchange.bodies, {
       bytesMax: request.url === '/' ? REQUEST_BODY_BYTES_MAX : REMOTE_WRITE_BODY_BYTES_MAX,
       ownEncoding: request.headers['content-encoding'],
@@ -108,10 +108,7 @@ export class Gateway implements RouteHandler {
     const cancellation = exchange.newCancellation();
     try {
       const proxied = await this.forward({ request, body: body.raw, signal: cancellation.signal });
-      exchange.closeIfDraining();
-      response.writeHead(proxied.status, proxied.reason, [...proxied.headers]);
-      if (proxied.stream === undefined) response.end(proxied.body);
-      else await relay(proxied.stream, exchange, cancellation.signal);
+      await relayResponse(proxied, exchange, cancellation.signal);
     } finally {
       cancellation.end();
       body.release();
