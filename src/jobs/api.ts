@@ -11,6 +11,7 @@ export { targetError } from './schedules/check-target.ts';
 export { QueryScheduler, type QuerySchedulerOptions } from './schedules/query-scheduler.ts';
 export { type ViewRowsDeps, viewRows } from './schedules/view-rows.ts';
 export { pagesOf } from './server-step.ts';
+export { atomicWrites, type WriteAtomically } from './statements/atomic-write.ts';
 export { InsertRollbacks } from './statements/insert-rollbacks.ts';
 export { type StatementDeps, tableStatements } from './statements/table-statements.ts';
 export { whileWritesWait } from './statements/write-pause.ts';

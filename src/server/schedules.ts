@@ -10,7 +10,7 @@ import type { Config } from '../host/config/config.ts';
 import type { Logger } from '../host/logger.ts';
 import type { Registry } from '../host/metrics.ts';
 import type { Ingest } from '../ingest/api.ts';
-import { type QueryNotifications, QueryScheduler } from '../jobs/api.ts';
+import { type QueryNotifications, QueryScheduler, type WriteAtomically } from '../jobs/api.ts';
 import type { ReportSink } from '../magnetic/api.ts';
 import type { QueryService, ViewObjects } from '../query/execute/api.ts';
 import type { Platform } from './platform.ts';
@@ -20,6 +20,7 @@ export interface ScheduleDeps {
   readonly platform: Platform;
   readonly catalog: Catalog;
   readonly ingest: Ingest;
+  readonly writeAtomically: WriteAtomically;
   readonly queries: QueryService;
   readonly viewObjects: ViewObjects;
   /** Whether this process is responsible for running them. */

@@ -1,9 +1,11 @@
 /** Builds what executes CREATE, DROP and INSERT. */
 import { AuditLog } from '../access/api.ts';
 import {
+  atomicWrites,
   InsertRollbacks,
   type StatementDeps,
   tableStatements,
+  type WriteAtomically,
   whileWritesWait,
 } from '../jobs/api.ts';
 import type { PausingWrites } from '../maintenance/api.ts';
@@ -20,6 +22,7 @@ export function newTableStatements(
   readonly statements: TableStatements;
   readonly rollbacks: InsertRollbacks;
   readonly pausingWrites: PausingWrites;
+  readonly writeAtomically: WriteAtomically;
 } {
   const { clock, config, platform, logger } = context;
   const auditLog = new AuditLog({ ...context, clock: platform.clock });
@@ -52,5 +55,6 @@ export function newTableStatements(
   });
   const pausingWrites: PausingWrites = (pause, work) =>
     whileWritesWait({ ...deps, rollbacks }, pause, work);
-  return { statements, rollbacks, pausingWrites };
+  const writeAtomically = atomicWrites({ ...deps, rollbacks });
+  return { statements, rollbacks, pausingWrites, writeAtomically };
 }

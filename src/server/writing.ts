@@ -116,8 +116,15 @@ export function startWriting(
   const isOurs = (): boolean => isFirst(memory);
   const hasOlderMembers = (): boolean => rows.olderMembers(EXPIRY_FORMAT).length > 0;
   const deps = { ...context, creatorOf: callers.creatorOf, catalog, ingest, isOurs, isHere };
+  const hasCapacity = (): boolean => !memory.isFull(BATCH_LOAD_MEMORY_SHARE);
+  const { statements, rollbacks, pausingWrites, writeAtomically } = newTableStatements(
+    context,
+    stores,
+    { ...deps, queries, hasCapacity },
+  );
   const schedules = newSchedules({
     ...deps,
+    writeAtomically,
     isOurs: rows.runsSchedules,
     hasOlderMembers,
     queries,
@@ -125,7 +132,6 @@ export function startWriting(
     notifications,
     reports: sink,
   });
-  const hasCapacity = (): boolean => !memory.isFull(BATCH_LOAD_MEMORY_SHARE);
   const erasures = newErasures(context, stores, scheduler);
   const offloader = new TileOffloader({
     ...context,
@@ -140,11 +146,6 @@ export function startWriting(
     ...deps,
     buckets,
     timers: context.platform.timers,
-    hasCapacity,
-  });
-  const { statements, rollbacks, pausingWrites } = newTableStatements(context, stores, {
-    ...deps,
-    queries,
     hasCapacity,
   });
   return {

@@ -170,6 +170,35 @@ describe('a scheduled query', () => {
     expect(tags.Tags).toEqual([{ Key: 'team', Value: 'a' }]);
   });
 
+  test('adds all rows of a run to an append-only table, or none', async () => {
+    const run = (sql: string) => rowsOf(server.query, sql);
+    await run('CREATE TABLE iot.events (time timestamp, host varchar) WITH (append_only = true)');
+    const target = definition('').TargetConfiguration!.TimestreamConfiguration!;
+    // The first run divides by zero after several pages.
+    const firstMs = (await nowMs()) + 3_600_000;
+    const ScheduledQueryArn = await create(
+      definition('events', {
+        QueryString: `SELECT rpad(CAST(k AS varchar), 1500, '.') AS host, @scheduled_runtime AS hour,
+            1.0 AS load, 1 / (to_milliseconds(@scheduled_runtime) - ${firstMs} + 10000 - k) AS n
+          FROM UNNEST(sequence(1, 10000)) AS t(k)`,
+        TargetConfiguration: { TimestreamConfiguration: { ...target, TableName: 'events' } },
+      }),
+    );
+    const outcome = async () => {
+      await advance('1h');
+      const { RunStatus, ExecutionStats } = (await describeQuery(ScheduledQueryArn))
+        .LastRunSummary!;
+      const [[rows]] = await run('SELECT count(*) FROM iot.events');
+      return [RunStatus, ExecutionStats?.RecordsIngested, rows];
+    };
+    expect(await outcome()).toEqual(['AUTO_TRIGGER_FAILURE', 0, '0']);
+    await server.query.send(
+      new UpdateScheduledQueryCommand({ ScheduledQueryArn, State: 'ENABLED' }),
+    );
+    expect(await outcome()).toEqual(['AUTO_TRIGGER_SUCCESS', 10_000, '10000']);
+    await server.query.send(new DeleteScheduledQueryCommand({ ScheduledQueryArn }));
+  });
+
   test('supports slashes in its name, every rate format, and custom measure names', async () => {
     const { TargetConfiguration: target } = definition('');
     const { MultiMeasureMappings: _, ...timestream } = target?.TimestreamConfiguration ?? {};

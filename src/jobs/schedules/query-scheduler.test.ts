@@ -56,6 +56,7 @@ function scheduler(
     random: seededRandom(1),
     queries: { query } as unknown as QueryService,
     ingest: {} as never,
+    writeAtomically: () => Promise.reject(new Error('there is no target')),
     viewObjects: {
       write: () => Promise.resolve(),
       writeSeries: () => Promise.resolve(),

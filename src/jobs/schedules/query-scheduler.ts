@@ -8,7 +8,7 @@
  *        └─────────────────────────────────────────────────────────────────────┘
  *
  * If several processes share the catalog, only one runs the queries. A failover may execute a run
- * twice. The second run overwrites the records of the first, and only one is recorded and notified.
+ * twice. The target then has the rows of one of them, and only one is recorded and notified.
  *
  * Refreshes of materialized views are run like one further query, which is due while any is stale.
  */

@@ -7,15 +7,21 @@
  * The run's trigger time is the record version, so a later run overwrites an earlier run's results
  * for the same timestamp.
  *
- * An aborted run is not recorded and is retried.
+ * An aborted run is not recorded and is retried. An append-only target has no versions, so there a
+ * run is a statement, of which one attempt is committed.
  */
 import { type Caller, type CreatorOf, tableResource } from '../../base/caller.ts';
 import { isTransient, ServiceError } from '../../base/errors.ts';
 import { SCHEDULED_ERRORS_REPORTED_MAX } from '../../base/limits/catalog.ts';
-import type { RunStatus, ScheduledQueryEntry, ScheduledRun } from '../../catalog/api.ts';
+import type { Catalog, RunStatus, ScheduledQueryEntry, ScheduledRun } from '../../catalog/api.ts';
 import type { Clock } from '../../host/clock.ts';
 import { type Random, randomHex } from '../../host/random.ts';
-import { BatchWriter, type Ingest, type RecordBatch } from '../../ingest/api.ts';
+import {
+  BatchWriter,
+  type Ingest,
+  type RecordBatch,
+  type WriteSettings,
+} from '../../ingest/api.ts';
 import type { ReportSink } from '../../magnetic/api.ts';
 import type { ResultColumn } from '../../query/analyse/api.ts';
 import {
@@ -25,13 +31,16 @@ import {
   valuesOf,
 } from '../../query/execute/api.ts';
 import { bindParameter } from '../../query/parse/api.ts';
+import type { WriteAtomically } from '../statements/atomic-write.ts';
 import { addRecord, type TypedRecord } from '../typed-records.ts';
 import { putReport, type RunError } from './run-report.ts';
 import { InvalidRowError, TargetRecords } from './target-records.ts';
 
 export interface ScheduledRunDeps {
+  readonly catalog: Catalog;
   readonly queries: QueryService;
   readonly ingest: Pick<Ingest, 'write' | 'delayResponse'>;
+  readonly writeAtomically: WriteAtomically;
   readonly creatorOf: CreatorOf;
   readonly reports: ReportSink;
   readonly clock: Clock;
@@ -105,16 +114,36 @@ class RunWork {
   }
 
   async run(): Promise<void> {
+    const { catalog, random, writeAtomically } = this.#deps;
+    const { accountId, trigger, invocationMs } = this.#context;
+    const table = catalog.forAccount(accountId).findTable(this.#target());
+    if (!table?.schema.traits?.isAppendOnly) return void (await this.#writeRows({}));
+    const key = trigger === 'AUTO' ? `${this.#query.id} ${invocationMs}` : undefined;
+    const attempt = { id: randomHex(random, 10).toUpperCase(), table: table.id, key };
+    try {
+      this.#stats.recordsIngested = await writeAtomically(attempt, (as) => this.#writeRows(as));
+    } catch (error) {
+      this.#stats.recordsIngested = 0;
+      throw error;
+    }
+  }
+
+  #target(): { readonly database: string; readonly table: string } {
     const target = this.#query.definition.targetConfiguration?.timestreamConfiguration;
+    return { database: target?.databaseName ?? '', table: target?.tableName ?? '' };
+  }
+
+  /** Resolves with the number of records that were stored. */
+  async #writeRows(settings: Partial<WriteSettings>): Promise<number> {
     const writer = new BatchWriter({
-      database: target?.databaseName ?? '',
-      table: target?.tableName,
+      ...this.#target(),
       version: BigInt(this.#triggerMs),
-      settings: { rules: 'timestream' },
+      settings: { rules: 'timestream', ...settings },
       write: (batch) => this.#write(batch),
     });
     await this.#copyRows(writer).finally(() => writer.close());
     await writer.settled();
+    return this.#stats.recordsIngested;
   }
 
   async #copyRows(writer: BatchWriter): Promise<void> {

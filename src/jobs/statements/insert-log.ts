@@ -21,15 +21,21 @@ import type { Clock } from '../../host/clock.ts';
 export class InsertLog {
   readonly #catalog: Catalog;
   readonly #clock: Clock;
+  readonly #repeatedMsMax: number;
 
-  constructor({ catalog, clock }: { readonly catalog: Catalog; readonly clock: Clock }) {
+  /** After `repeatedMsMax`, the key of a committed statement may be that of a new one. */
+  constructor(
+    { catalog, clock }: { readonly catalog: Catalog; readonly clock: Clock },
+    repeatedMsMax = CHANGE_REPEATED_MS_MAX,
+  ) {
+    this.#repeatedMsMax = repeatedMsMax;
     this.#catalog = catalog;
     this.#clock = clock;
   }
 
   /** Returns the attempt of the statement that has succeeded, if one has. */
   committed(key: string | undefined, inserts = this.#catalog.state.inserts) {
-    const sinceMs = this.#clock.nowMs() - CHANGE_REPEATED_MS_MAX;
+    const sinceMs = this.#clock.nowMs() - this.#repeatedMsMax;
     return inserts.committed.findLast((insert) => insert.key === key && insert.atMs > sinceMs);
   }
 

@@ -11,15 +11,12 @@ import type {
   StatementSender,
   TableStatements,
 } from '../../query/execute/api.ts';
+import { type AtomicWriteDeps, earlierAttempt } from './atomic-write.ts';
 import { type DefinitionDeps, Definitions, requireUpgraded } from './definitions.ts';
 import { InsertLog } from './insert-log.ts';
-import type { InsertRollbacks } from './insert-rollbacks.ts';
 import { type InsertDeps, InsertRun, tableGone } from './insert-run.ts';
 
-export interface StatementDeps extends DefinitionDeps, InsertDeps {
-  readonly rollbacks: Pick<InsertRollbacks, 'rollBack' | 'executing'>;
-  /** The name of this process. */
-  readonly member: string;
+export interface StatementDeps extends DefinitionDeps, InsertDeps, AtomicWriteDeps {
   /** Whether replaced rows are kept for a while. */
   readonly keepsDeleted: boolean;
 }
@@ -60,12 +57,9 @@ class InsertStatement {
   }
 
   async run(signal: AbortSignal): Promise<InsertResult> {
-    const { creates, loadId: id, clientError } = this.#request;
-    const earlier = await this.#earlierResult();
-    if (earlier !== undefined) {
-      await this.#deps.catalogBarrier();
-      return earlier;
-    }
+    const { creates, loadId: id, key, clientError } = this.#request;
+    const earlier = await earlierAttempt(key, this.#log, this.#deps);
+    if (earlier !== undefined) return earlier;
     try {
       const table = await this.#open();
       if (table === undefined) {
@@ -87,15 +81,6 @@ class InsertStatement {
     } catch (error) {
       throw await this.#afterFailure(clientError(error));
     }
-  }
-
-  /** Rolls back the earlier attempts of the statement, unless one of them has succeeded. */
-  async #earlierResult(): Promise<InsertResult | undefined> {
-    const { key } = this.#request;
-    if (key === undefined) return undefined;
-    await this.#deps.catalog.catchUp();
-    for (const { id } of this.#log.attempts(key)) await this.#deps.rollbacks.rollBack(id);
-    return this.#log.committed(key);
   }
 
   /** Resolves with undefined if the table exists and the statement has IF NOT EXISTS. */

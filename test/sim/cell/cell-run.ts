@@ -152,7 +152,9 @@ class CellRun {
     const { competes, seed } = options;
     const kinds = competes === true ? undefined : competes;
     this.#concurrent = competes && new ConcurrentTables(this.#cell, seededRandom(seed + 5), kinds);
-    this.schedule = new ScheduleWatcher(sdk);
+    this.schedule = new ScheduleWatcher(sdk, {
+      isAppendOnly: Boolean(options.inserts || competes),
+    });
     this.#scaling = options.scales ? new Scaling(this.#cell, sdk, options.steps) : undefined;
   }
 

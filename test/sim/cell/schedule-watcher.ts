@@ -1,6 +1,6 @@
 /**
  * Checks a scheduled query of a simulated cell. Each scheduled time must produce one row and one
- * message to its topic.
+ * message to its topic, also if its target keeps every row that it is sent.
  */
 import type { Notification } from '../../../src/substrate/notifications/api.ts';
 import type { SimSdk } from './sim-sdk.ts';
@@ -16,10 +16,12 @@ export class ScheduleWatcher {
   readonly violations: string[] = [];
   /** Messages of successful runs, by the time of the schedule in seconds. */
   readonly #traced = new Map<number, string>();
+  readonly #isAppendOnly: boolean;
   #sdk: SimSdk;
   #createdMs = 0;
 
-  constructor(sdk: SimSdk) {
+  constructor(sdk: SimSdk, { isAppendOnly = false } = {}) {
+    this.#isAppendOnly = isAppendOnly;
     this.#sdk = sdk;
   }
 
@@ -41,6 +43,8 @@ export class ScheduleWatcher {
       RetentionProperties: kept,
       MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true },
     });
+    if (this.#isAppendOnly)
+      await this.#sdk.query('ALTER TABLE sim.runs SET PROPERTIES append_only = true');
     await this.#sdk.call('CreateScheduledQuery', {
       Name: 'counted',
       QueryString: "SELECT 'all' AS what, @scheduled_runtime AS at, count(*) AS rows FROM sim.cell",
