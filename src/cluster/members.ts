@@ -107,14 +107,16 @@ export class Members {
 
   /** All other members ever seen, including those that are down. */
   get known(): readonly Member[] {
-    return this.#presence.known.map(memberOf).filter(({ name }) => name !== this.self.name);
+    return this.#presence.known
+      .map(memberOf)
+      .filter(({ name }) => name !== this.#options.self.name);
   }
 
   /** All live members, including this one, sorted by name and with their effective roles. */
   get present(): readonly Member[] {
     const others = this.#presence.present
       .map(memberOf)
-      .filter(({ name }) => name !== this.self.name);
+      .filter(({ name }) => name !== this.#options.self.name);
     return withEffectiveRoles([this.self, ...others].sort((a, b) => (a.name < b.name ? -1 : 1)));
   }
 
@@ -166,7 +168,7 @@ export class Members {
 
   /** This member's clock offset from the majority (negative if behind); 0 if no majority agrees. */
   get clockAheadMs(): number {
-    return this.#presence.clockDifferences.get(this.self.name) ?? 0;
+    return this.#presence.clockDifferences.get(this.#options.self.name) ?? 0;
   }
 
   /** The trusted times that the running members have announced. Older versions announce none. */

@@ -21,9 +21,9 @@
 
 import type { ShardId, TableId, TileId } from '../base/brand.ts';
 import { ServiceError, validation } from '../base/errors.ts';
+import { FORWARDING_ATTEMPTS_MAX } from '../base/limits/cluster.ts';
 import {
   LABELS_PER_TABLE_MAX,
-  ROUTING_ATTEMPTS_MAX,
   SCHEMA_ATTEMPTS_MAX,
   WRITE_DELAY_MEMORY_SHARE,
   WRITES_IN_FLIGHT_MAX,
@@ -217,7 +217,7 @@ export class Ingest {
     for (let attempt = 1; ; attempt++) {
       const records = recordsLeft(outcomes);
       if (records.size === 0) return outcomes;
-      if (this.#others === undefined || attempt > ROUTING_ATTEMPTS_MAX) throw ownersBusy();
+      if (this.#others === undefined || attempt > FORWARDING_ATTEMPTS_MAX) throw ownersBusy();
       this.#others.checkFence(batch.settings);
       const { id: table } = this.#tableOf(batch, accountId);
       for (const others of await this.#others.write(batch, { table, records })) {

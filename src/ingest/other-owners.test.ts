@@ -6,6 +6,7 @@ import { newSharedLog } from '../../test/support/shared-log.ts';
 import { withLatestCatalog } from '../api/timestream/latest-catalog.ts';
 import { writeRecords } from '../api/timestream/operations/write-records.ts';
 import type { ShardId, TileId } from '../base/brand.ts';
+import { SHARD_WATCH_MS } from '../base/limits/cluster.ts';
 import { createMemoryStore, followCatalog, type MemoryStore } from '../memory/api.ts';
 import { InMemoryLogs } from '../substrate/wal/api.ts';
 import { generationsOf } from '../tiles/api.ts';
@@ -31,9 +32,10 @@ function record(host: string, ms: number, value = 1) {
 
 /**
  * Creates two processes. `a` owns the even shard and `b` the odd one; `b` learns of changes that
- * `a` makes in the catalog only when it asks. Its clock is ahead by `aheadMs`.
+ * `a` makes in the catalog only when it asks. Its clock is ahead by `aheadMs`, and the first
+ * `unanswered` attempts to forward rows find no owner.
  */
-async function newPair({ aheadMs = 0 } = {}) {
+async function newPair({ aheadMs = 0, unanswered = 0 } = {}) {
   const openLog = newSharedLog();
   const { catalog, clock } = await shareCatalog(await openLog());
   await catalog.fixShards(SHARDS);
@@ -53,7 +55,7 @@ async function newPair({ aheadMs = 0 } = {}) {
     checkFence() {},
     async write(decoded, { table, records }) {
       const shards = [...records.keys()];
-      forwarded.push(shards);
+      if (forwarded.push(shards) <= unanswered) return [];
       const outcomes = await ingest().writeShards(decoded, { table, shards: new Set(shards) });
       return [{ records: [...outcomes.keys()], outcomes }];
     },
@@ -104,6 +106,12 @@ async function cut({ catalog, catalogB }: Awaited<ReturnType<typeof newPair>>): 
 }
 
 describe('rows of tiles that another process owns', () => {
+  test('wait for an owner during the longest election of NATS', async () => {
+    const pair = await newPair({ unanswered: 9000 / SHARD_WATCH_MS });
+    await cut(pair);
+    expect(await pair.write(pair.ingestA, [record('a', -1)])).toEqual(ingested(1));
+  });
+
   test('are stored only by the owner, whichever process receives the request', async () => {
     const pair = await newPair();
     const { a, b, ingestA, ingestB, write, rowsIn, forwarded } = pair;

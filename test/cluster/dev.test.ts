@@ -5,6 +5,7 @@ import { QueryCommand, TimestreamQueryClient } from '@aws-sdk/client-timestream-
 import {
   CreateDatabaseCommand,
   CreateTableCommand,
+  TimestreamWriteClient,
   WriteRecordsCommand,
 } from '@aws-sdk/client-timestream-write';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -21,6 +22,12 @@ afterAll(async () => await cluster?.dispose());
 
 const table = { DatabaseName: 'iot', TableName: 'heat' };
 
+/** Its clients retry as those of users do, because NATS may need several elections after a loss. */
+function settingsOf(endpoint: string) {
+  const { accessKeyId, secretAccessKey } = cluster;
+  return { endpoint, region: 'us-east-1', credentials: { accessKeyId, secretAccessKey } };
+}
+
 async function write(value: number): Promise<void> {
   const record = {
     Dimensions: [{ Name: 'room', Value: `r${value}` }],
@@ -28,7 +35,9 @@ async function write(value: number): Promise<void> {
     MeasureValue: String(value),
     Time: String(Date.now()),
   };
-  await cluster.write.send(new WriteRecordsCommand({ ...table, Records: [record] }));
+  const client = new TimestreamWriteClient(settingsOf(cluster.url));
+  await client.send(new WriteRecordsCommand({ ...table, Records: [record] }));
+  client.destroy();
 }
 
 const pidOf = (zone: string, part: string): number =>
@@ -39,9 +48,7 @@ it('writes in one zone, reads in another, survives losing the third, and exits c
   await cluster.write.send(new CreateTableCommand(table));
   await write(1);
   const [, zoneB = ''] = /(\S+) +in zone b/.exec(cluster.banner()) ?? [];
-  const { accessKeyId, secretAccessKey } = cluster;
-  const credentials = { accessKeyId, secretAccessKey };
-  const client = new TimestreamQueryClient({ endpoint: zoneB, region: 'us-east-1', credentials });
+  const client = new TimestreamQueryClient(settingsOf(zoneB));
   const count = async () => {
     const QueryString = 'SELECT count(*) FROM iot.heat';
     const { Rows } = await client.send(new QueryCommand({ QueryString }));

@@ -3,8 +3,7 @@
 // --- members of a cluster ---
 
 /**
- * Shards of a cluster. Each has two NATS streams, and every query waits for the owners of all of
- * them. @public
+ * Shards of a cluster. Each has two NATS streams, and a replica in every zone. @public
  */
 export const SHARDS_MAX = 64;
 /** Interval between the heartbeats of a member. */
@@ -75,6 +74,8 @@ export const REPLICA_LAG_MS_MAX = 1000;
  * leader election takes up to nine seconds, during which no owner can. Writes wait equally long.
  */
 export const READ_BARRIER_MS_MAX = 12_000;
+/** Attempts to forward rows to their owner, of which each that finds none waits SHARD_WATCH_MS. */
+export const FORWARDING_ATTEMPTS_MAX = READ_BARRIER_MS_MAX / SHARD_WATCH_MS;
 
 /**
  * Clock skew from most members at which a member's clock counts as wrong. NTP keeps clocks within

@@ -178,8 +178,8 @@ export const SEAL_PIECE_BYTES = 12 * 1024 * 1024;
  */
 export const PARTITION_KEYS_PRUNED_MAX = 64;
 /**
- * Attempts to route the rows of a batch before it fails with ThrottlingException. Locally, it has
- * one more for each record, because a late record may be the first of its tile.
+ * Attempts to route the rows of a batch to local tiles before it fails with ThrottlingException. It
+ * has one more for each record, because a late record may be the first of its tile.
  */
 export const ROUTING_ATTEMPTS_MAX = 128;
 /**
