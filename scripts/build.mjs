@@ -42,9 +42,15 @@ const { output } = await build({
 });
 const forBrowsers = await buildConsole(root, join(folder, 'console'));
 const bundled = bundledPackages([...output, ...forBrowsers]);
-const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
+const manifestIn = (...path) =>
+  JSON.parse(readFileSync(join(root, ...path, 'package.json'), 'utf8'));
+const manifest = manifestIn();
+const shipped = [
+  ...bundled.map((each) => each.manifest),
+  ...Object.keys(manifest.dependencies).map((name) => manifestIn('node_modules', name)),
+];
 writeFileSync(join(folder, 'third-party-notices.txt'), noticesOf(bundled));
-writeFileSync(join(folder, 'sbom.cdx.json'), JSON.stringify(sbomOf(manifest, bundled), null, 2));
+writeFileSync(join(folder, 'sbom.cdx.json'), JSON.stringify(sbomOf(manifest, shipped), null, 2));
 const library = readFileSync(join(root, 'src', 'testing.ts'), 'utf8');
 const { outputText: types } = ts.transpileDeclaration(library, { fileName: 'testing.ts' });
 writeFileSync(join(folder, 'testing.d.ts'), types);

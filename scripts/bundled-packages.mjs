@@ -2,12 +2,13 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** Returns the directory and the package.json of each package in the chunks of a build. */
+/** Returns the directory, the package.json and the files of each package in the chunks of a build. */
 export function bundledPackages(output) {
   const modules = output.flatMap(({ moduleIds = [] }) => moduleIds);
   const directories = new Set(modules.flatMap((id) => packageDirectory(id) ?? []));
   return [...directories].sort().map((directory) => ({
     directory,
+    files: [...new Set(modules.filter((id) => packageDirectory(id) === directory))].sort(),
     manifest: JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8')),
   }));
 }

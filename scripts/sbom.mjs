@@ -4,15 +4,9 @@
  * The document has no timestamp or serial number, so that builds are reproducible.
  */
 
-/** Lists the bundled packages, and the dependencies that npm installs next to them. */
-export function sbomOf(manifest, bundled) {
-  const installed = Object.entries(manifest.dependencies).map(([name, version]) => ({
-    name,
-    version,
-  }));
-  const libraries = [...bundled.map((each) => each.manifest), ...installed].map((each) =>
-    componentOf('library', each),
-  );
+/** Takes the package.json of the project, and those of the packages that users get with it. */
+export function sbomOf(manifest, packages) {
+  const libraries = packages.map((each) => componentOf('library', each));
   // One version of a package can be installed in several directories.
   const components = new Map(libraries.map((component) => [component.purl, component]));
   const application = componentOf('application', manifest);

@@ -58,6 +58,12 @@ test('has an SBOM that lists the bundled packages and DuckDB, but no build tools
   expect(purls).toEqual(expect.arrayContaining(shipped.map(purlOf)));
   expect(purls).not.toContain(purlOf('vitest'));
   expect(new Set(purls).size).toBe(purls.length);
+  expect(sbom.components.filter(({ licenses }: { licenses?: unknown }) => !licenses)).toEqual([]);
+});
+
+test('has the notices of code that bundled packages have adapted from others', async () => {
+  const path = 'package/dist/third-party-notices.txt';
+  expect(await shell(`tar -xzOf ${file} ${path}`, { cwd: '.' })).toContain('foliojs/brotli.js');
 });
 
 test('globally', async () => {
