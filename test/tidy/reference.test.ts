@@ -56,6 +56,13 @@ describe('the tables of the reference', () => {
     expect(named.toSorted()).toEqual(found.toSorted());
   });
 
+  test('have one limit of each name, by which its value is found', () => {
+    const names = LIMIT_MODULES.flatMap(
+      (module) => readSource(module).match(/(?<=^export const )\w+/gm) ?? [],
+    );
+    expect(names.filter((name, at) => names.indexOf(name) < at)).toEqual([]);
+  });
+
   test('include every module that defines limits', () => {
     const found = readdirSync(join(ROOT, 'src', 'base', 'limits'));
     expect(LIMIT_MODULES.map((module) => `${basename(module)}.ts`).toSorted()).toEqual(found);

@@ -11,7 +11,7 @@ export const QUERY_PAGE_BYTES_MAX = 1024 * 1024;
 /** A page with a single row that has long stored strings. JSON escapes take up to 6 bytes. @public */
 export const LONG_ROW_BYTES_MAX = 16 * 1024 * 1024;
 /** Uncompressed values in one row group of a Parquet result, which is built in memory. @public */
-export const PARQUET_PAGE_BYTES_MAX = 8 * 1024 * 1024;
+export const RESULT_ROW_GROUP_BYTES_MAX = 8 * 1024 * 1024;
 /**
  * Row groups times columns of a Parquet result, which the server keeps in memory for the file's
  * footer. With 20 columns, that is about 40 GB of values. @public

@@ -1,5 +1,5 @@
 /**
- * Tests the engine room with threads that misbehave, which run scripts instead of the real code.
+ * Tests the worker pool with threads that misbehave, which run scripts instead of the real code.
  */
 
 import { afterEach, describe, expect, test } from 'vitest';

@@ -8,7 +8,7 @@
  *                └─► values                JavaScript values, for callers in this process
  */
 import { assertDefined } from '../../../base/assert.ts';
-import { PARQUET_PAGE_BYTES_MAX, QUERY_PAGE_BYTES_MAX } from '../../../base/limits/query.ts';
+import { QUERY_PAGE_BYTES_MAX, RESULT_ROW_GROUP_BYTES_MAX } from '../../../base/limits/query.ts';
 import type { ResultColumn } from '../../analyse/types.ts';
 import { ARROW_BATCHES } from './arrow/arrow-stream.ts';
 import type { Encoder } from './encoder.ts';
@@ -38,7 +38,7 @@ export function encoderOf(encoding: PageEncoding = DEFAULT_ENCODING): Encoder {
 }
 
 export function pageBytesMax(encoding: PageEncoding | undefined): number {
-  return encoding === 'parquet' ? PARQUET_PAGE_BYTES_MAX : QUERY_PAGE_BYTES_MAX;
+  return encoding === 'parquet' ? RESULT_ROW_GROUP_BYTES_MAX : QUERY_PAGE_BYTES_MAX;
 }
 
 /**
