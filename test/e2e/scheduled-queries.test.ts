@@ -188,7 +188,7 @@ describe('a scheduled query', () => {
       await advance('1h');
       const { RunStatus, ExecutionStats } = (await describeQuery(ScheduledQueryArn))
         .LastRunSummary!;
-      const [[rows]] = await run('SELECT count(*) FROM iot.events');
+      const [[rows] = []] = await run('SELECT count(*) FROM iot.events');
       return [RunStatus, ExecutionStats?.RecordsIngested, rows];
     };
     expect(await outcome()).toEqual(['AUTO_TRIGGER_FAILURE', 0, '0']);

@@ -197,6 +197,7 @@ function startRivalScheduler({ member, parts }: StartedMember): void {
     const account = stores.catalog.forAccount(accountId);
     return {
       state: account.state,
+      findTable: account.findTable.bind(account),
       recordScheduledRun(id: string, run: FinishedRun) {
         const { scheduledMs = 0 } = account.state.scheduledQueries.get(id) ?? {};
         return account.recordScheduledRun(id, { ...run, scheduledMs });
@@ -213,6 +214,7 @@ function startRivalScheduler({ member, parts }: StartedMember): void {
       onChange: () => () => {},
     } as unknown as Catalog,
     ingest: writing.ingest,
+    writeAtomically: () => Promise.reject(new Error('the target is not append-only')),
     notifications: writing.notifications,
     viewObjects: {
       write: () => Promise.resolve(),
