@@ -165,6 +165,7 @@ export {
   withScans,
   withSplits,
 } from './operators.ts';
+export { exchangesBelow, exchangesIn, overPartitions } from './partitions.ts';
 export { requiredValues } from './required-values.ts';
 export { RunFailure, type RunFailureKind } from './run-failure.ts';
 export {

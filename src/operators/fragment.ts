@@ -9,10 +9,10 @@ import type { FragmentResult, Subtree } from './operators.ts';
 /**
  * Version of the wire format of requests and responses, including kernels and their aggregate
  * states, and of compactions. Processes exchange fragments only if their versions match, so
- * increment it whenever the format or its meaning changes. fragment-format.test.ts detects most
+ * increment it whenever the format, its meaning or DuckDB's hash() changes. fragment-format.test.ts detects most
  * such changes.
  */
-export const FRAGMENT_FORMAT = 22;
+export const FRAGMENT_FORMAT = 23;
 
 /**
  * The read barrier: the WAL index of each shard that a query must see. It covers all entries that

@@ -132,7 +132,7 @@ export type Fragment = Scan | Aggregate | BySeries;
 
 /**
  * Runs SQL or PromQL below an exchange, and returns the result to the scan above that. It names no
- * file, and its inputs have no exchanges.
+ * file, and its inputs have no exchanges when it is sent.
  */
 export interface Subplan extends Metered {
   readonly kind: 'subplan';
@@ -141,6 +141,8 @@ export interface Subplan extends Metered {
   readonly inputs: readonly Fragment[];
   /** Present if it writes files for UNLOAD instead. Only statements/unload-parts.ts reads the plan. */
   readonly files?: { readonly handover: Handover; readonly plan: unknown } | undefined;
+  /** Whether its SQL has a further column, the partition of each row, by which they are sorted. */
+  readonly isPartitioned?: boolean;
   /** The size of the encoded rows at which it gives up. */
   readonly groupsBytesMax: number;
 }
@@ -156,6 +158,16 @@ export interface Exchange extends Metered {
   /** A single server gives the fragments for processes to its own threads. */
   readonly to: 'threads' | 'processes';
   readonly fragments: readonly Subtree[];
+  /**
+   * Present if its only fragment is a subplan over further exchanges, whose rows come in partitions.
+   * When these have run, it is sent to several processes, each with some partitions (partitions.ts).
+   */
+  readonly merging?: {
+    /** One for each partition. */
+    readonly readers: readonly string[];
+    /** The size of the partitions that are worth a process. */
+    readonly bytesMin: number;
+  };
 }
 
 /** Encoded states of groups, or rows that searches have fetched from objects. */
@@ -281,6 +293,8 @@ export function withResults<F extends Fragment>(
 export interface FragmentResult {
   /** Blocks of groups or of found rows, each encoded by encodeGroups(). */
   readonly groups: readonly Uint8Array[];
+  /** The partition of each of these blocks, if its subplan has any. */
+  readonly partitions?: readonly number[] | undefined;
   /** One entry for each generation or object whose rows were read, in any order. */
   readonly tiles: readonly FragmentTile[];
   /** What a subplan has written for UNLOAD. */

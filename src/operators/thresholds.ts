@@ -63,6 +63,8 @@ export const THRESHOLDS = {
   waitingSampleBytesMax: 4 * 1024 * 1024,
   /** With fewer rows for each group, merging states takes a tenth as long as computing them. */
   mergedGroupRowsMin: 100,
+  /** Groups that are worth merging in another process: 100,000, or three times its round trip. */
+  mergedBytesMin: 2 * MIB,
   /** An integer of this size is taken for an identifier, which a search finds in few rows. */
   identifierMin: 100_000,
 

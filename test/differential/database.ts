@@ -78,6 +78,7 @@ const LOWERED: Thresholds = {
   manyTextsMin: 3,
   hashedRowsMin: 1,
   mergedGroupRowsMin: 10_000,
+  mergedBytesMin: 1,
   manySeriesMin: 1,
   lookupShareMax: 1,
   waitingSampleBytesMax: 0,

@@ -78,6 +78,21 @@ const QUERIES = [
   'SELECT time, host FROM $ WHERE sin(d) > 0.9',
 ];
 
+/** Their groups are merged in partitions. */
+const MERGED = [
+  'SELECT count(DISTINCT n * 100 + d) FROM $',
+  'SELECT region, count(DISTINCT d * (n - 5)), sum(DISTINCT d * (n - 5)), avg(n), count(*) FROM $ GROUP BY 1',
+  'SELECT count(DISTINCT concat(host, region)), max_by(time, time) FROM $ WHERE sin(d) > 0',
+  'SELECT count(DISTINCT n), count(*) FROM $ WHERE sin(d) > 2',
+  'SELECT n * d, sin(d) > 0, count(*) FROM $ GROUP BY 1, 2 ORDER BY 3 DESC, 1, 2 LIMIT 7',
+  'SELECT reverse(host), max(sin(d)) FROM $ GROUP BY 1 HAVING count(*) > 12',
+  'SELECT count(*), max(k) FROM (SELECT DISTINCT CAST(sin(d) * 9 AS integer) AS k, n FROM $)',
+  'SELECT max(c) FROM (SELECT n, cardinality(array_agg(d)) AS c FROM $ WHERE sin(d) > 0 GROUP BY 1)',
+  `SELECT max(c) FROM (SELECT count(*) AS c FROM (${STEPS}) GROUP BY step)`,
+  'SELECT max(c * k) FROM (SELECT sin(d), count(*) AS c FROM $ GROUP BY 1 HAVING sum(n) > 9), (SELECT max(n) AS k FROM iot.hot)',
+];
+QUERIES.push(...MERGED);
+
 const on = (query: string, table: string) => query.replaceAll('$', `iot.${table}`);
 
 test.each(QUERIES)('%s', async (query) => {
@@ -89,6 +104,11 @@ test.each(QUERIES)('%s', async (query) => {
     const executors = ['workers', 'workers-forced'] as const;
     await expectReferenceResult(database, on(query, random.pick(LAYOUTS)), { executors });
   }
+});
+
+test.each(MERGED)('partitions merge %s', async (query) => {
+  const plan = await database.explain(`ANALYZE ${on(query, 'fleet')}`, 'workers');
+  expect(plan).toContain('exchange of 2 partitions by hash');
 });
 
 test.each([

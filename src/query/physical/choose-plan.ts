@@ -3,7 +3,7 @@
  * changes nothing: the caller keeps what the plan needs, and fills the caches.
  *
  * Native operators come first, and SQL computes what they leave. If one gives up while it runs, the
- * plan is chosen again with `hasManyGroups`.
+ * plan is chosen again with `hasManyGroups`. Other processes then run only subplans.
  */
 
 import type { FastPaths } from '../../base/fast-paths.ts';
@@ -17,8 +17,9 @@ import type { PhysicalPlan, Promql } from './physical-plan.ts';
 import { withLocalExchanges } from './placement.ts';
 import type { PlannedMetrics } from './plan-metrics.ts';
 import { ScannedTable } from './scanned-table.ts';
-import { type Choosing, chooseSubplans } from './subplans/choose-subplans.ts';
+import { chooseSubplans } from './subplans/choose-subplans.ts';
 import { sentSelection } from './subplans/promql-subplans.ts';
+import type { Choosing } from './subplans/subplan.ts';
 
 export interface Choice {
   readonly physical: PhysicalPlan;
@@ -38,13 +39,16 @@ export function choosePlan(
   query: LogicalQuery,
   tables: readonly ScannedTable[],
   statistics: Statistics,
-  resources: Resources,
+  given: Resources,
 ): Choice | undefined {
   const { plan, fastPaths } = query;
+  const resources = given.hasManyGroups ? withoutSharing(given) : given;
   const choices = new ScanChoices(statistics, resources, fastPaths);
   const choosing = { query, statistics, choices, resources };
   const divided =
-    statistics.keySample && !query.metrics?.length ? chooseSubplans(tables, choosing) : undefined;
+    statistics.keySample && !query.metrics?.length
+      ? chooseSubplans(tables, { ...choosing, resources: given })
+      : undefined;
   const chosen = divided ?? chooseRoot(tables, choosing);
   if (chosen === undefined || chosen === 'needs-rows') return undefined;
   const { logical } = chosen;
@@ -54,6 +58,10 @@ export function choosePlan(
   const { scans, needs, bytes } = choices;
   const physical = { root, types: plan.outputs.map(({ type }) => type) };
   return { physical, logical, scans, needs, bytes };
+}
+
+function withoutSharing({ sharing: _, ...resources }: Resources): Resources {
+  return resources;
 }
 
 function chooseRoot(tables: readonly ScannedTable[], choosing: Choosing): Rooted | undefined {

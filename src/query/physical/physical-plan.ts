@@ -11,6 +11,8 @@
 import type { SqlTemplate } from '../../base/sql-template.ts';
 import {
   type Exchange,
+  exchangesBelow,
+  exchangesIn,
   type Fragment,
   type FragmentResult,
   type Gathered,
@@ -147,12 +149,12 @@ export function isFragment(operator: Operator): operator is Fragment {
   return operator.kind === 'scan' || operator.kind === 'aggregate' || operator.kind === 'by-series';
 }
 
-/** Only the inputs of a root have exchanges. */
+/** Only the inputs of a root have exchanges, and the subplans that merge partitions. */
 export function exchangesOf({ root }: PhysicalPlan): readonly Exchange[] {
   const exchanges: Exchange[] = [];
   for (const input of inputsOf(root)) {
     if (!isFragment(input) || input.gathered === undefined) continue;
-    for (const each of input.gathered) if (each.kind === 'exchange') exchanges.push(each);
+    for (const each of exchangesIn(input)) exchanges.push(...exchangesBelow(each), each);
   }
   return exchanges;
 }

@@ -19,5 +19,12 @@ export {
   type ScanColumnPlan,
   type ScanPlan,
 } from './scan-plan.ts';
-export { type Cut, cutsOf, type KeyInterval, partWithin, SENT_TYPES } from './subplans/cuts.ts';
+export {
+  type Cut,
+  cutsOf,
+  type KeyInterval,
+  type Merge,
+  partWithin,
+  SENT_TYPES,
+} from './subplans/cuts.ts';
 export { type PlannedPasses, type WindowPasses, windowPasses } from './window-passes.ts';

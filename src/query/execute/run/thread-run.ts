@@ -120,8 +120,8 @@ export class ThreadRun {
     }
     try {
       this.#stream = await this.#execution.open({ kind: 'sql', text: program.text, inputs });
-      const groups = this.#stream && (await resultBlocks(subplan, this.#stream, this.#context));
-      return groups && { groups, tiles: [], readings: this.#context.readings };
+      const blocks = this.#stream && (await resultBlocks(subplan, this.#stream, this.#context));
+      return blocks && { ...blocks, tiles: [], readings: this.#context.readings };
     } catch (error) {
       // Other workers have no more memory, but the member that has planned it may.
       if (error instanceof EngineError && error.kind === 'out-of-memory') return undefined;

@@ -25,7 +25,7 @@ export class Analysis {
   #analyzed: Analyzed;
   #readings: Reading[] = [];
   #results: ExchangeResults = new Map();
-  readonly #exchangeMs = new Map<Exchange['to'], number>();
+  readonly #exchangeMs = new Map<Exchange, number>();
 
   constructor(analyzed: Analyzed, clock: Clock) {
     this.#analyzed = analyzed;
@@ -39,13 +39,14 @@ export class Analysis {
     this.#results = new Map();
   }
 
-  readonly onExchangesRun = (to: Exchange['to'], ms: number): void => {
-    this.#exchangeMs.set(to, ms);
+  readonly onExchangeRun = (exchange: Exchange, ms: number): void => {
+    this.#exchangeMs.set(exchange, ms);
   };
 
   addResults(results: ExchangeResults): void {
     this.#results = results;
-    for (const [{ meter, to, fragments }, own] of results) {
+    for (const [exchange, own] of results) {
+      const { meter, fragments } = exchange;
       const readings = own.flatMap((result) => result.readings ?? []);
       const rows = rowsOf(readings.filter((each) => each.meter === fragments[0]?.meter));
       const blocks = own.flatMap(({ groups }) => groups);
@@ -54,7 +55,7 @@ export class Analysis {
         meter: meter!,
         rows,
         bytes,
-        ms: this.#exchangeMs.get(to)!,
+        ms: this.#exchangeMs.get(exchange)!,
       });
     }
   }

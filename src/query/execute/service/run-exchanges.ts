@@ -3,8 +3,10 @@
 import { assertDefined } from '../../../base/assert.ts';
 import {
   type Exchange,
+  exchangesBelow,
   type FragmentResult,
   type FragmentsRequest,
+  overPartitions,
   RunFailure,
 } from '../../../operators/api.ts';
 import { sendFragments, withTileImages } from '../../../scan/api.ts';
@@ -17,8 +19,8 @@ export interface ExchangeRun {
   /** Resolves when the root has its files. Fragments fetch their own meanwhile. */
   readonly fetched: Promise<void> | undefined;
   readonly signal: AbortSignal;
-  /** Receives the time that the exchanges to threads, and those to processes, have taken. */
-  readonly onRun?: ((to: Exchange['to'], ms: number) => void) | undefined;
+  /** Exchanges that run together, to threads or to processes, are reported with the same time. */
+  readonly onRun?: ((exchange: Exchange, ms: number) => void) | undefined;
 }
 
 type Results = readonly FragmentResult[] | undefined;
@@ -35,19 +37,28 @@ export async function runExchanges(
   const ending = new AbortController();
   const both = AbortSignal.any([signal, ending.signal]);
   const results = new Map<Exchange, readonly FragmentResult[]>();
-  const run = async (to: Exchange['to']): Promise<void> => {
-    const own = exchanges.filter((exchange) => exchange.to === to);
-    if (own.length === 0) return;
+  /** `sent` has what is run for these exchanges, which all go the same way. */
+  const run = async (own: readonly Exchange[], sent = own): Promise<void> => {
+    if (sent[0] === undefined) return;
     const startMs = options.clock.elapsedMs();
-    const request = { fragments: own.flatMap(({ fragments }) => fragments), account };
-    const read = await (to === 'threads' ? readHere : send)(request, both, options);
-    onRun?.(to, options.clock.elapsedMs() - startMs);
+    const request = { fragments: sent.flatMap(({ fragments }) => fragments), account };
+    const read = await (sent[0].to === 'threads' ? readHere : send)(request, both, options);
     const left = [...(read ?? [])];
-    for (const each of read ? own : []) results.set(each, left.splice(0, each.fragments.length));
+    for (const [at, each] of (read ? own : []).entries()) {
+      results.set(each, left.splice(0, sent[at]!.fragments.length));
+      onRun?.(each, options.clock.elapsedMs() - startMs);
+    }
   };
-  const work = [run('processes'), run('threads')];
+  const work = (['processes', 'threads'] as const).map((to) =>
+    run(exchanges.filter((exchange) => exchange.to === to && !exchange.merging)),
+  );
   try {
     await Promise.all([...work, fetched]);
+    for (const exchange of exchanges.filter(({ merging }) => merging)) {
+      const below = exchangesBelow(exchange).map((each) => results.get(each));
+      if (!below.every((each) => each !== undefined)) return undefined;
+      await run([exchange], [overPartitions(exchange, below.flat())]);
+    }
     return results.size === exchanges.length ? results : undefined;
   } catch (error) {
     ending.abort();

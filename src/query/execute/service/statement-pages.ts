@@ -6,7 +6,8 @@
  *     it reads little and needs no SQL ──────────────────────► in this thread, immediately
  *     all others ─► objects fetched, exchanges run ─► admitted ─► in a query worker
  *
- * If an operator gives up, the statement is prepared again, with a plan for one worker.
+ * If an operator gives up, the statement is prepared again: with subplans that merge its groups in
+ * partitions, and if it has had subplans or can have none, for one worker.
  *
  * A page in progress occupies a thread of the process's thread pool. More concurrent pages than
  * cores would only slow each other down and leave no threads for file I/O, so concurrency is
@@ -72,7 +73,7 @@ interface Running {
   readonly request: StatementRequest;
   readonly analysis: Analysis | undefined;
   /** Whether an earlier plan has given up. */
-  readonly isSecond: boolean;
+  readonly hasGivenUp: boolean;
 }
 
 /** The request and its query id. UNLOAD names its files after the query id. */
@@ -127,7 +128,7 @@ export class StatementPages {
       return commandPages(prepared, { ...context, execute }, this.#options);
     }
     const analysis = prepared.analyzed && new Analysis(prepared.analyzed, this.#options.clock);
-    const rows = this.#rowsOf(prepared, { request, analysis, isSecond: false });
+    const rows = this.#rowsOf(prepared, { request, analysis, hasGivenUp: false });
     if (analysis === undefined) return this.#resultOf(rows, prepared, context);
     return analysis.reportOn(this.#resultOf(analysis.watching(rows), prepared, context));
   }
@@ -183,7 +184,7 @@ export class StatementPages {
       try {
         signal.throwIfAborted();
         const account = request.caller.accountId;
-        const run = { account, fetched: fetch?.(signal), signal, onRun: analysis?.onExchangesRun };
+        const run = { account, fetched: fetch?.(signal), signal, onRun: analysis?.onExchangeRun };
         results = await runExchanges(exchanges, run, this.#options);
         if (signal.aborted) throw new RunFailure('cancelled', 'cancelled');
         if (results !== undefined)
@@ -219,14 +220,15 @@ export class StatementPages {
   }
 
   /** Resolves with the pages of another plan. The first one has released its snapshot. */
-  async #again({ planned }: PreparedQuery, running: Running, signal: AbortSignal) {
-    const { request, analysis, isSecond } = running;
-    assert(!isSecond, 'the second plan of a statement does not give up');
-    const next = await this.#options.preparer.openAlone(planned, request, signal);
+  async #again({ planned, physical }: PreparedQuery, running: Running, signal: AbortSignal) {
+    const { request, analysis, hasGivenUp } = running;
+    const isAlone = exchangesOf(physical).some(({ fragments }) => fragments[0]?.kind === 'subplan');
+    assert(isAlone || !hasGivenUp, 'a plan for one worker does not give up');
+    const next = await this.#options.preparer.reopen(planned, request, { signal, isAlone });
     if (next.kind === 'fixed') return new FixedPages(next.result);
     assert(next.kind === 'query', 'a query stays one');
     if (next.analyzed !== undefined) analysis?.restart(next.analyzed);
-    return this.#rowsOf(next, { request, analysis, isSecond: true });
+    return this.#rowsOf(next, { request, analysis, hasGivenUp: true });
   }
 
   /** Each page is admitted separately. The queueing time of the first page is limited. */

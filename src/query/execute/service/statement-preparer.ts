@@ -164,14 +164,15 @@ export class StatementPreparer {
     return await this.#long.run(validateInSteps(sql, deps, options), caller.accountId);
   }
 
-  /** Chooses another physical plan, for one thread, after an operator has given up. */
-  async openAlone(
+  /** Chooses another physical plan after an operator has given up, with `isAlone` for one thread. */
+  async reopen(
     planned: PlannedQuery,
     request: StatementRequest,
-    signal: AbortSignal,
+    { signal, isAlone }: { readonly signal: AbortSignal; readonly isAlone: boolean },
   ): Promise<PreparedStatement> {
-    const { sharing: _, ...deps } = this.#depsFor(request, () => signal, true, undefined);
-    return await this.#run(request, { ...deps, hasManyGroups: true }, planned);
+    const { sharing, ...deps } = this.#depsFor(request, () => signal, true, undefined);
+    const shared = sharing && !isAlone && { sharing };
+    return await this.#run(request, { ...deps, ...shared, hasManyGroups: true }, planned);
   }
 
   #depsFor(

@@ -94,6 +94,8 @@ function describe(operator: Operator, parent: Operator | undefined): string {
     case 'partition':
       return `partition by ${counted(operator.keys.length, 'key')}`;
     case 'exchange':
+      if (operator.merging)
+        return `exchange of ${counted(operator.merging.readers.length, 'partition')} by hash`;
       return `exchange of ${counted(operator.fragments.length, 'fragment')} to ${operator.to}`;
     case 'blocks':
       return `states from ${operator.origin}`;

@@ -83,7 +83,7 @@ export function reportOf(
     };
   const fragmentsFor = (to: Exchange['to']) =>
     exchangesOf(physical)
-      .flatMap((exchange) => (exchange.to === to ? exchange.fragments : []))
+      .flatMap((exchange) => (exchange.to === to && !exchange.merging ? exchange.fragments : []))
       .filter((fragment) => scanOf(fragment).scanId % BRANCH_STEP === plan.scan);
   const sent = fragmentsFor('processes');
   return {

@@ -25,7 +25,8 @@ export function chooseCut<Scan extends SizedScan>(
   if (!largest || !sharingOf(largest.objects, largest.scanned, resources)) return undefined;
   const { scanned, objects } = largest;
   const { broadcastRowsMax } = resources.thresholds;
-  const hasKernel = scanned.divisibleKernel !== undefined;
+  const { hasManyGroups } = resources;
+  const hasKernel = scanned.divisibleKernel !== undefined && !hasManyGroups;
   // Searches and kernels with few groups have exchanges of their own.
   if (hasKernel && !hasLargeStates(largest, resources)) return undefined;
   const inSql = sqlPlan(query.plan, query, { exactScans: true });
@@ -47,10 +48,12 @@ export function chooseCut<Scan extends SizedScan>(
   const isSearch =
     byObjects?.reductions.every((kind) => kind === 'filter') &&
     inSql.scans.some(({ filters }) => filters?.rowFilters.some(isSearchOfStrings));
-  const other = hasKernel || isSearch ? undefined : byObjects;
+  const needsMerge = hasKernel || hasManyGroups;
+  const mergesStates = byObjects?.merge && byObjects.reductions.includes('aggregate');
+  const other = isSearch || (needsMerge && !mergesStates) ? undefined : byObjects;
   // A division by a key may read an object several times, so it has to save more than states do.
   const isBetter = (cut: Cut): boolean =>
-    hasKernel || other?.reductions.includes('aggregate')
+    needsMerge || other?.reductions.includes('aggregate')
       ? cut.reductions.slice(0, -1).includes('aggregate') &&
         (isLeading(cut) || valuesOf(cut) === undefined)
       : cut.reductions.length > (byObjects?.reductions.length ?? 0);

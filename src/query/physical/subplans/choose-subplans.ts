@@ -4,22 +4,12 @@
  *     sql ─ scan ─ exchange ─┬ subplan ─ by-series ─ scan     the series before 'host-300'
  *                            ├ subplan ─ by-series ─ scan     the others
  *                            └ subplan ─ by-series ─ scan     those without the key
+ *
+ * A subplan below a further exchange may merge their groups first, in partitions.
  */
 
-import { FastPaths } from '../../../base/fast-paths.ts';
-import { scanSlot, sqlTemplate, withRelations } from '../../../base/sql-template.ts';
-import {
-  NO_FILTER,
-  orderedColumn,
-  type Scan,
-  type Subtree,
-  withExchange,
-} from '../../../operators/api.ts';
-import { physicalType } from '../../analyse/types.ts';
-import { type Cut, columnName, SENT_TYPES, sqlPlan } from '../../plan/api.ts';
-import { type Rooted, sqlOver } from '../choose/choose-sql.ts';
-import type { ScanChoices } from '../choose/scan-choices.ts';
-import type { LogicalQuery, Resources, Statistics } from '../choose/statistics.ts';
+import { type Cut, sqlPlan } from '../../plan/api.ts';
+import type { Rooted } from '../choose/choose-sql.ts';
 import type { ScannedTable } from '../scanned-table.ts';
 import { chooseCut, keyIdOf } from './choose-cut.ts';
 import {
@@ -30,14 +20,8 @@ import {
   portionsByKey,
   portionsByObjects,
 } from './portions.ts';
-import { replanned, subplanOf } from './subplan.ts';
-
-export interface Choosing {
-  readonly query: LogicalQuery;
-  readonly statistics: Statistics;
-  readonly choices: ScanChoices;
-  readonly resources: Resources;
-}
+import { mergedRows, type SentSubplan, sqlOverRows, unionOf } from './returned-rows.ts';
+import { type Choosing, subplanOf } from './subplan.ts';
 
 /** Returns `needs-rows` if it can be done once other members have sent rows instead of groups. */
 export function chooseSubplans(
@@ -56,13 +40,23 @@ export function chooseSubplans(
     [largest, ...scans.filter((each) => each !== largest)],
     choosing,
   );
-  const subplans: Subtree[] = [];
+  const subplans: SentSubplan[] = [];
   for (const portion of portions) {
     const subplan = subplanOf(portion, { ...choosing, cut, scans });
     if (subplan === undefined) return undefined;
     subplans.push({ ...subplan, reader: portion.reader });
   }
-  return rootOver(cut, unionOf(cut, largest.scanned.plan.scan, subplans), tables, choosing);
+  const { scan: scanId } = largest.scanned.plan;
+  const union = cut.merge
+    ? mergedRows({ ...cut, merge: cut.merge }, scanId, subplans, choosing)
+    : unionOf(cut.columns, scanId, subplans);
+  const { rest: relation, columns, lastColumn } = cut.merge ?? cut;
+  const others = tables.filter(({ plan }) => plan.scan !== scanId);
+  const rest = { relation, outputs: query.plan.outputs, lastColumn };
+  const root = union && sqlOverRows(rest, { union, columns, others }, choosing);
+  if (root === undefined) return undefined;
+  query.fastPaths.recordUse('subplans');
+  return { logical: sqlPlan(query.plan, query), root };
 }
 
 /** The first scan is the largest. */
@@ -72,41 +66,7 @@ function portionsOf(
   { statistics, resources }: Choosing,
 ): readonly Portion[] {
   const scans = all.filter(({ scanned }) => cut.keys.has(scanned.plan.scan));
-  if (scans.length === 0) return portionsByObjects(all[0]!, resources.sharing!);
+  if (scans.length === 0) return portionsByObjects(all[0]!, resources.sharing!, !!cut.merge);
   const { keySample: sample = [] } = statistics;
   return portionsByKey(scans, ({ scanned }) => ({ id: keyIdOf(cut, scanned)!, sample }), resources);
-}
-
-/** Returns a scan of the rows that the subplans return. */
-function unionOf(cut: Cut, scanId: number, subplans: readonly Subtree[]): Scan {
-  const columns = cut.columns.map(({ id, type }) => ({
-    name: columnName(id),
-    source: orderedColumn(id, SENT_TYPES.get(physicalType(type))!),
-  }));
-  const scan: Scan = { kind: 'scan', scanId, splits: [], filter: NO_FILTER, columns };
-  const sent = subplans.filter(({ reader }) => reader !== undefined);
-  const local = subplans.filter(({ reader }) => reader === undefined);
-  return withExchange(withExchange(scan, 'processes', sent), 'threads', local);
-}
-
-function rootOver(
-  { rest: relation, columns, lastColumn }: Cut,
-  union: Scan,
-  tables: readonly ScannedTable[],
-  { query, choices, resources }: Choosing,
-): Rooted | undefined {
-  // No operator may take the scan of the subplans' rows for one of the table.
-  const fastPaths = new FastPaths([...query.fastPaths.disabled, 'kernels', 'direct_rows']);
-  const others = tables.filter(({ plan }) => plan.scan !== union.scanId);
-  const rest = replanned({ ...query.plan, relation, lastColumn }, { ...query, fastPaths }, others);
-  const root = rest && sqlOver({ aggregates: [], promql: [] }, rest, choices, resources)?.root;
-  if (root?.kind !== 'sql' || typeof root.text === 'string') return undefined;
-  query.fastPaths.recordUse('subplans');
-  const casts = columns.map(
-    ({ id, type }) => `CAST(${columnName(id)} AS ${physicalType(type)}) AS ${columnName(id)}`,
-  );
-  const rows = sqlTemplate(`(SELECT ${casts.join(', ')} FROM ${scanSlot(union.scanId)})`);
-  const text = withRelations(root.text, new Map([[union.scanId, rows]]));
-  const logical = sqlPlan(query.plan, query);
-  return { logical, root: { ...root, text, inputs: [union, ...root.inputs] } };
 }

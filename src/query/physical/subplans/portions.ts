@@ -35,7 +35,12 @@ export interface Portion {
   readonly shares?: ReadonlyMap<string, number>;
 }
 
-export function portionsByObjects(scan: DividedScan, sharing: Sharing): readonly Portion[] {
+/** With `isMerged` each process gets one, because every portion may have all groups. */
+export function portionsByObjects(
+  scan: DividedScan,
+  sharing: Sharing,
+  isMerged: boolean,
+): readonly Portion[] {
   const { scanned, sources } = scan;
   const portionOf = (reader: string | undefined, own: Partial<TileSources>): Portion => {
     const none = { ...sources, hot: [], objects: [], overlaps: [] };
@@ -49,7 +54,7 @@ export function portionsByObjects(scan: DividedScan, sharing: Sharing): readonly
     ...sources.overlaps.flatMap((each) => (each.objects[0] ? pieceOf(each.objects, each) : [])),
   ];
   const cellsMax = Math.max(sharing.cellsMax, cellsOf(scan.objects, scanned) / SUBPLANS_MAX);
-  const sent = shareWork(work, sharing, cellsMax).map(({ pieces, reader }) =>
+  const sent = shareWork(work, sharing, isMerged ? Infinity : cellsMax).map(({ pieces, reader }) =>
     portionOf(reader, {
       objects: pieces.flatMap(({ objects, overlap }) => (overlap ? [] : objects)),
       overlaps: pieces.flatMap(({ overlap }) => overlap ?? []),

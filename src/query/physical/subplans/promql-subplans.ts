@@ -15,9 +15,9 @@ import type { PlannedMetrics, SeriesScanPlan } from '../plan-metrics.ts';
 import { ScanSplits } from '../scan-splits.ts';
 import { ScannedTable } from '../scanned-table.ts';
 import { leadingDimension, type SizedScan } from './choose-cut.ts';
-import type { Choosing } from './choose-subplans.ts';
 import { listedValues } from './key-intervals.ts';
 import { areWorthSending, dividedScan, portionsByKey, sentSplits } from './portions.ts';
+import type { Choosing } from './subplan.ts';
 
 /** A query inside SQL has none, because only the inputs of a root have exchanges. */
 function aggregationsOf({ output, rows }: PlannedMetrics) {

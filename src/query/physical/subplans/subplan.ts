@@ -16,12 +16,16 @@ import type { ScannedTable } from '../scanned-table.ts';
 import { keyIdOf } from './choose-cut.ts';
 import { type DividedScan, type Portion, sentSplits } from './portions.ts';
 
-interface CutQuery {
+export interface Choosing {
   readonly query: LogicalQuery;
+  readonly statistics: Statistics;
+  readonly choices: ScanChoices;
+  readonly resources: Resources;
+}
+
+interface CutQuery extends Choosing {
   readonly cut: Cut;
   readonly scans: readonly DividedScan[];
-  readonly statistics: Statistics;
-  readonly resources: Resources;
 }
 
 export function subplanOf(portion: Portion, whole: CutQuery): Subplan | undefined {

@@ -7,6 +7,9 @@
  *         scan 1                             part   aggregate  m := max(step)
  *                                                     window  step := … BY device
  *                                                       scan 1
+ *
+ * If the rest begins with a grouping and then reduces its groups, it is cut once more, so that they
+ * can be merged in partitions.
  */
 import { conjunction, literal } from '../../analyse/build.ts';
 import {
@@ -17,22 +20,30 @@ import {
   refersTo,
   walk,
 } from '../../analyse/tree.ts';
-import type { Column, Expression, Relation, Scan, ScanId } from '../../analyse/typed.ts';
+import type {
+  Column,
+  Expression,
+  Relation,
+  Scan,
+  ScanColumn,
+  ScanId,
+} from '../../analyse/typed.ts';
 import { BOOLEAN, physicalType } from '../../analyse/types.ts';
-import { AggregateDivider } from '../aggregate-divider.ts';
-import { extended, secondPhase } from '../divided-grouping.ts';
-import { complete, KernelInput } from '../kernel-input.ts';
-import { columnOf, type NewColumn, operationOf } from '../new-expressions.ts';
+import { KernelInput } from '../kernel-input.ts';
+import { columnOf, operationOf } from '../new-expressions.ts';
 import { withInlinedCtes } from '../pipelines.ts';
 import type { PlanContext } from '../plan-context.ts';
 import { type QueryPlan, sqlPlan, undecidedCondition } from '../plan-query.ts';
 import { scansOf } from '../scan-plan.ts';
+import { groupedDistincts } from './grouped-distincts.ts';
+import { phasesOf } from './phases.ts';
 import {
   type IsSmall,
   isRepeatable,
   keysOf,
   pathFrom,
   type Spread,
+  spreadsAbove,
   spreadsAlong,
 } from './spread.ts';
 
@@ -48,6 +59,12 @@ export interface Cut extends Pick<Spread, 'keys'> {
    * last is `files` if the part is the whole query of an UNLOAD, and so returns no rows at all.
    */
   readonly reductions: readonly (Relation['kind'] | 'files')[];
+  readonly merge?: Merge | undefined;
+}
+
+/** A cut of the rest, for any division of the parts' rows that keeps those with equal keys together. */
+export interface Merge extends Pick<Cut, 'part' | 'columns' | 'rest' | 'lastColumn'> {
+  readonly keys: readonly Column[];
 }
 
 /** The values of a key from `from` up to, not including, `until`. NULL is a range by itself. */
@@ -72,14 +89,61 @@ export function cutsOf(
   const path = pathFrom(id, withInlinedCtes(sqlPlan(plan, context).relation));
   const [scan] = path;
   if (scan?.kind !== 'scan' || endsEarly(path)) return [];
-  return [undefined, ...keysOf(scan)].flatMap((key) => {
-    const spreads = spreadsAlong(path, key, isSmall);
-    for (let at = spreads.length - 1; at >= 0; at--) {
-      const cut = cutAbove(spreads[at]!, { plan, context, path, scan, isSmall });
-      if (cut !== undefined) return cut;
-    }
-    return [];
-  });
+  const query = { plan, context, path, scan, isSmall, writesFiles: context.unload !== undefined };
+  const ofDistincts = withGroupedDistincts(query);
+  const merged = ofDistincts && cutBy(undefined, ofDistincts);
+  const byObjects = merged?.merge ? merged : cutBy(undefined, query);
+  return [byObjects, ...keysOf(scan).map((key) => cutBy(key, query))].flatMap((cut) => cut ?? []);
+}
+
+function cutBy(key: ScanColumn | undefined, query: Query): Cut | undefined {
+  const cut = highestCut(spreadsAlong(query.path, key, query.isSmall), query);
+  return cut && { ...cut, merge: mergeOf(cut, query) };
+}
+
+function highestCut(spreads: readonly Spread[], query: Query): Cut | undefined {
+  for (const spread of spreads.toReversed()) {
+    const cut = cutAbove(spread, query);
+    if (cut !== undefined) return cut;
+  }
+  return undefined;
+}
+
+function mergeOf({ rest, lastColumn }: Cut, whole: Query): Merge | undefined {
+  const path = pathFrom(whole.scan.scan, rest);
+  const [, grouping, ...above] = path;
+  const keys = grouping ? keysOfGroups(grouping) : [];
+  if (!grouping || keys.length === 0 || !isRepeatable(grouping, isNeverSmall)) return undefined;
+  const groups: Spread = { relation: grouping, keys: new Map(), columns: new Set() };
+  const query = { ...whole, plan: { ...whole.plan, lastColumn }, path, writesFiles: false };
+  const cut = highestCut(spreadsAbove(groups, above, isNeverSmall), query);
+  // Unless their groups are reduced, the member would get as many rows as it does without it.
+  const isWorthIt = cut && cut.reductions.length > 1 && scansOf(cut.part).length === 1;
+  return isWorthIt ? { ...cut, keys } : undefined;
+}
+
+/** A merge reads no table. */
+const isNeverSmall: IsSmall = () => false;
+
+function keysOfGroups(relation: Relation): readonly Column[] {
+  if (relation.kind === 'distinct') return relation.columns;
+  return relation.kind === 'aggregate' && relation.sets.length === 1 ? relation.keys : [];
+}
+
+/** Rewrites the first grouping above the scan. */
+function withGroupedDistincts(query: Query): Query | undefined {
+  const { plan, path, scan } = query;
+  let { lastColumn } = plan;
+  const grouping = path.find(({ kind }) => kind === 'aggregate');
+  const grouped = grouping && groupedDistincts(grouping, (type) => ({ id: ++lastColumn, type }));
+  const root = grouped && replaced(path.at(-1)!, grouping, grouped);
+  return root && { ...query, plan: { ...plan, lastColumn }, path: pathFrom(scan.scan, root) };
+}
+
+function replaced(root: Relation, relation: Relation, replacement: Relation): Relation {
+  const replace = (each: Relation): Relation =>
+    each === relation ? replacement : mapInputs(each, replace);
+  return replace(root);
 }
 
 /** Whether a LIMIT can be reached before all rows are read. */
@@ -94,11 +158,13 @@ interface Query {
   readonly path: readonly Relation[];
   readonly scan: Scan;
   readonly isSmall: IsSmall;
+  /** Whether a part that is the whole query writes the files of an UNLOAD. */
+  readonly writesFiles: boolean;
 }
 
 /** Returns undefined unless the part returns fewer rows than it reads, and has all large scans. */
 function cutAbove({ relation, keys }: Spread, query: Query): Cut | undefined {
-  const { plan, context, path, scan, isSmall } = query;
+  const { plan, context, path, scan, isSmall, writesFiles } = query;
   let { lastColumn } = plan;
   const rows = { ...scan, columns: [] };
   const height = path.indexOf(relation) + 1;
@@ -109,12 +175,10 @@ function cutAbove({ relation, keys }: Spread, query: Query): Cut | undefined {
       : undefined;
   const below = path.slice(0, phases ? height + 1 : height);
   const [part, replacement] = phases ?? [relation, rows];
-  const replace = (each: Relation): Relation =>
-    each === below.at(-1) ? replacement : mapInputs(each, replace);
-  const rest = replace(path.at(-1)!);
+  const rest = replaced(path.at(-1)!, below.at(-1)!, replacement);
   const columns = columnsBetween(part, rest, plan);
   const kinds = below.filter((each) => reduces(each, context)).map(({ kind }) => kind);
-  const reductions = context.unload && !parent ? [...kinds, 'files' as const] : kinds;
+  const reductions = writesFiles && !parent ? [...kinds, 'files' as const] : kinds;
   const isSent = ({ type }: Column) =>
     type.kind !== 'unknown' && SENT_TYPES.has(physicalType(type));
   if (reductions.length === 0 || columns.length === 0 || !columns.every(isSent)) return undefined;
@@ -133,30 +197,6 @@ function reduces(relation: Relation, context: PlanContext): boolean {
     );
   }
   return relation.kind === 'aggregate' || relation.kind === 'distinct' || relation.kind === 'sort';
-}
-
-/** Returns what each part computes of the relation, and what then combines their `rows`. */
-function phasesOf(
-  relation: Relation,
-  rows: Relation,
-  newColumn: NewColumn,
-): readonly [Relation, Relation] | undefined {
-  if (relation.kind === 'distinct') return [relation, { ...relation, input: rows }];
-  if (relation.kind === 'sort') {
-    const { limit, offset = 0n, ...sort } = relation;
-    if (limit === undefined || limit + offset >= 2n ** 32n) return undefined;
-    return [
-      { ...sort, limit: limit + offset },
-      { ...relation, input: rows },
-    ];
-  }
-  if (relation.kind !== 'aggregate') return undefined;
-  const groups = { read: () => undefined };
-  const divider = new AggregateDivider({ groups, isOfKernel: () => true, newColumn });
-  const results = complete(relation.aggregates.map((call) => divider.divide(call)));
-  const sets = [relation.keys.map(({ id }) => id)];
-  const partial = { ...relation, sets, aggregates: divider.within, groupings: [] };
-  return results && [partial, extended(secondPhase(relation, rows, divider.above), results)];
 }
 
 function columnsBetween(part: Relation, rest: Relation, { outputs }: QueryPlan): readonly Column[] {

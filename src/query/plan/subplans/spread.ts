@@ -54,7 +54,16 @@ export function spreadsAlong(
 ): readonly Spread[] {
   if (relation?.kind !== 'scan') return [];
   const keys = new Map(key && [[relation.scan, key]]);
-  const spreads: Spread[] = [{ relation, keys, columns: new Set(key && [key.column.id]) }];
+  return spreadsAbove({ relation, keys, columns: new Set(key && [key.column.id]) }, above, isSmall);
+}
+
+/** The same for a path that begins with a relation whose rows are divided already. */
+export function spreadsAbove(
+  first: Spread,
+  above: readonly Relation[],
+  isSmall: IsSmall,
+): readonly Spread[] {
+  const spreads = [first];
   for (const next of above) {
     const spread = isRepeatable(next, isSmall) && spreadOf(next, spreads.at(-1)!, isSmall);
     if (!spread) break;
