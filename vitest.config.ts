@@ -81,8 +81,8 @@ export default defineConfig({
         globalSetup: 'test/harness/object-store.ts',
         // The first run builds earlier releases and installs clients.
         testTimeout: 900_000,
-        // They wait four fifths of the time. But members that get no processor for half a second
-        // lose what they own, so not all of them run at once.
+        // Each takes about half a core, and members that get no processor for half a second lose
+        // what they own.
         maxWorkers: 3,
         sequence: { groupOrder: 2 },
       }),

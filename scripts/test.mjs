@@ -44,13 +44,10 @@ prepare();
 if (tiers.includes('2')) providePrograms();
 const checks = tiers.includes('1') ? await runSteps(STEPS) : [];
 const files = [];
-for (const tier of tiers) {
-  const lanes = TIERS[tier].map(({ projects, yields }) => {
-    const args = projects.map((name) => `--project=${name}`);
-    args.push('--silent=passed-only', '--passWithNoTests', ...filters);
-    return runVitest(testNode(), args, { TESSERA_TEST_SCALE: values.scale }, { yields });
-  });
-  files.push(...(await Promise.all(lanes)).flat());
+for (const projects of tiers.flatMap((tier) => TIERS[tier])) {
+  const args = projects.map((name) => `--project=${name}`);
+  args.push('--silent=passed-only', '--passWithNoTests', ...filters);
+  files.push(...(await runVitest(testNode(), args, { TESSERA_TEST_SCALE: values.scale })));
 }
 if (files.length === 0) {
   files.push({ path: 'vitest', seconds: 0, tests: [], message: 'no test file matches' });

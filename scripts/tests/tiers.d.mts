@@ -1,1 +1,1 @@
-export const TIERS: Record<number, readonly { projects: readonly string[]; yields?: boolean }[]>;
+export const TIERS: Record<number, readonly (readonly string[])[]>;

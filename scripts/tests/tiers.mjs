@@ -1,13 +1,14 @@
 /**
- * The projects of vitest.config.ts in each tier. A tier has lanes, which run side by side.
+ * The projects of vitest.config.ts in each tier. A tier has one run of Vitest for each list, so that
+ * the object store of the cluster tests runs only while they do.
  *
- * Tests with clusters wait most of the time, but their members fail if they get no processor for
- * half a second. So the tests that compute run beside them at a lower priority.
+ * The runs follow each other. Cluster tests fail if their members get no processor for half a second,
+ * and they leave too little of two cores for other tests to meet their time limits.
  */
 export const TIERS = {
-  1: [{ projects: ['unit', 'sim', 'server'] }],
+  1: [['unit', 'sim', 'server']],
   2: [
-    { projects: ['cluster', 'soak'] },
-    { projects: ['unit-slow', 'sim-slow', 'server-slow', 'integration'], yields: true },
+    ['unit-slow', 'sim-slow', 'server-slow', 'integration'],
+    ['cluster', 'soak'],
   ],
 };

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, mkdtempSync, readFileSync, realpathSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { constants, setPriority, tmpdir } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { failuresOf } from './verdict.mjs';
 
@@ -11,11 +11,8 @@ const { root } = createRequire(import.meta.url)('../prepare.cjs');
 const VITEST = join(root, 'node_modules', 'vitest', 'vitest.mjs');
 const REPORTERS = ['--reporter=dot', '--reporter=./scripts/tests/results-reporter.mjs'];
 
-/**
- * The run has a temporary directory of its own, so whatever its tests leave there is removed. A run
- * that `yields` has a low priority, which the processes that it starts inherit.
- */
-export async function runVitest(node, args, settings = {}, { yields = false } = {}) {
+/** The run has a temporary directory of its own, so whatever its tests leave there is removed. */
+export async function runVitest(node, args, settings = {}) {
   const folder = realpathSync(mkdtempSync(join(tmpdir(), 'tessera-')));
   // When root runs the tests, some of them start processes as an ordinary user.
   if (process.getuid?.() === 0) chmodSync(folder, 0o1777);
@@ -32,7 +29,6 @@ export async function runVitest(node, args, settings = {}, { yields = false } = 
       VITEST_RESULTS_FILE: results,
     },
   });
-  if (yields) setPriority(child.pid, constants.priority.PRIORITY_BELOW_NORMAL);
   const [status] = await once(child, 'exit');
   const { files, errors } = readResults(results);
   rmSync(folder, { recursive: true, force: true, maxRetries: 5 });

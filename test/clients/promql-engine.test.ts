@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { resolve } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { needs } from '../harness/needs.ts';
+import { scaled } from '../harness/scale.ts';
 import {
   type ApiResponse,
   differenceOf,
@@ -17,7 +18,7 @@ import type { SentSeries } from '../support/messages.ts';
 
 const ENGINE = 'github.com/prometheus/prometheus/promql@v0.314.0';
 const SEED = Number(process.env['PROMQL_SEED'] ?? 1);
-const QUERIES = Number(process.env['PROMQL_QUERIES'] ?? 1500);
+const QUERIES = Number(process.env['PROMQL_QUERIES'] ?? scaled(1500, 450));
 const START = 1_767_225_600;
 
 function expectedOf(all: readonly SentSeries[], queries: readonly Query[]): ApiResponse[] {

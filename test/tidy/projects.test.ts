@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 import { TIERS } from '../../scripts/tests/tiers.mjs';
 
 test('every test file is run exactly once by the first two tiers', () => {
-  const projects = [1, 2].flatMap((tier) => TIERS[tier]!.flatMap((lane) => lane.projects));
+  const projects = [1, 2].flatMap((tier) => TIERS[tier]!.flat());
   const args = ['list', '--filesOnly', '--json', ...projects.map((name) => `--project=${name}`)];
   const listed: { file: string }[] = JSON.parse(
     execFileSync(process.execPath, ['node_modules/vitest/vitest.mjs', ...args], {
