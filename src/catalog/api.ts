@@ -66,6 +66,7 @@ export {
   type Rules,
   utf8Length,
 } from './column-names.ts';
+export { type CompletedStatements, completedBy } from './completed-statements.ts';
 export { decideAlterTable } from './decide-alter-table.ts';
 export { tableInRestore } from './decide-table-restore.ts';
 export { kindOfTable } from './decide-view.ts';

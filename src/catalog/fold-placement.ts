@@ -9,13 +9,16 @@ import {
   tableFromJson,
 } from './account-json.ts';
 import { type CatalogState, EMPTY_ACCOUNT, tablesOfAccount, withTable } from './catalog-state.ts';
+import { type CompletedStatements, withCompleted } from './completed-statements.ts';
 import type { AccountKey } from './entries.ts';
 import type { Placement } from './placement.ts';
 import type { AccountPlaced, AccountReceived } from './records.ts';
 
+// @format account-definition
 /** All that the catalog has about an account, except the objects in its tiles. */
 export interface AccountDefinition extends AccountJson {
   readonly tables: readonly (TableJson & { readonly cuts: TileCuts })[];
+  readonly completed?: CompletedStatements;
 }
 
 export function foldPlaced(
@@ -64,7 +67,7 @@ function defined(
   account: AccountKey,
   definition: AccountDefinition,
 ): CatalogState {
-  let state = before;
+  let state = definition.completed ? withCompleted(before, definition.completed) : before;
   for (const { cuts, ...table } of definition.tables) {
     const { next } = state;
     const tiles = state.tiles.withTree(

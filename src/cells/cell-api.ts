@@ -4,7 +4,7 @@
  */
 import { createHmac } from 'node:crypto';
 import type { TableId, TileId } from '../base/brand.ts';
-import type { AccountDefinition, Phase, Placement } from '../catalog/api.ts';
+import type { AccountDefinition, CompletedStatements, Phase, Placement } from '../catalog/api.ts';
 import type { AccessKey } from '../host/credentials.ts';
 import type { HttpPost } from '../host/http-post.ts';
 import type { FileHeaders } from '../substrate/buckets/api.ts';
@@ -101,6 +101,7 @@ export interface CellApi {
     request: OfAccount & { readonly before?: TileId | undefined },
   ): Promise<{ readonly before: TileId; readonly left: number }>;
   image(request: OfAccount): Promise<AccountImage>;
+  completed(request: OfAccount): Promise<CompletedStatements>;
   userFiles(request: OfAccount): Promise<UserFiles>;
   /** The keys of the objects that have arrived. */
   received(request: Attempt): Promise<readonly string[]>;

@@ -148,8 +148,9 @@ export async function startMember<L extends Listener>(
   boundBacktracking();
   await writing.begin();
   await backup.start({ ...stores, metrics: metrics.backup, disk });
+  const accountOf = (accessKeyId: string): string => callers.accountOf(accessKeyId);
   if (config.cell !== undefined || catalog.state.placements.size > 0)
-    moves = startMoves(context, storage, stores, cells);
+    moves = startMoves(context, storage, stores, { cells, accountOf });
 
   const forOperations = { auditLog, queries, cells, clock };
   const operations = makeOperations({ ...stores, ...writing, ...rows, ...forOperations });
@@ -166,7 +167,6 @@ export async function startMember<L extends Listener>(
   listener.serve(services);
   readiness.ready();
   const unwatchClock = watchClock(context, rows);
-  const accountOf = (accessKeyId: string): string => callers.accountOf(accessKeyId);
   const bus = storage.cluster?.bus;
   const stopHints = bus && serveTableShards({ bus, self: rows.name, catalog, accountOf });
   const running = { ...services, listener, backup, reading, unwatchClock, stopHints, moves };

@@ -20,7 +20,10 @@ export function startMoves(
   { config, platform, logger }: ServerDeps,
   { objects, cluster }: Storage,
   stores: Stores,
-  cells: CellDirectory,
+  {
+    cells,
+    accountOf,
+  }: { readonly cells: CellDirectory; readonly accountOf: (key: string) => string },
 ): Moves {
   const { rows } = stores;
   const { disk, clock, timers } = platform;
@@ -28,6 +31,7 @@ export function startMoves(
     ...stores,
     objects,
     cells,
+    accountOf,
     disk,
     clock,
     timers,

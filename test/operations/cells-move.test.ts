@@ -16,6 +16,7 @@ import {
   CreateScheduledQueryCommand,
   DescribeEndpointsCommand,
   DescribeScheduledQueryCommand,
+  QueryCommand,
 } from '@aws-sdk/client-timestream-query';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { type Account, accountsOf, cellsOf } from '../support/cells.ts';
@@ -127,8 +128,21 @@ test('tables, views, users, schedules and files go along, and no client sees an 
   expect(await sql('SELECT sum(n) FROM plant.daily')).toBe('9000');
 });
 
-test('the account can move back while its old copy is still kept', async () => {
+test('the account can move back while its old copy is kept, and retries are still recognized', async () => {
+  await sql('CREATE TABLE plant.log (time timestamp, n bigint)');
+  const sendOnce = async () => {
+    const { query } = clientsOf({ ...moves, url: cells.url });
+    const statements = [
+      'INSERT INTO plant.log VALUES (now(), 1)',
+      'UPDATE plant.log SET n = n + 1 WHERE true',
+    ];
+    for (const [at, QueryString] of statements.entries())
+      await query.send(new QueryCommand({ QueryString, ClientToken: `${at}`.repeat(32) }));
+  };
+  await sendOnce();
   await writeDuring({ ...moves, url: cells.url }, () => moveTo('cell1'));
+  await sendOnce();
+  expect(await sql('SELECT n FROM plant.log')).toBe('2');
   expect(await sql('SELECT count(*) FROM plant.readings')).toBe('9000');
   await vi.waitFor(() => expect(cells.log()).toContain('removed the copy of an account'), WAIT);
   expect(cells.log()).not.toContain('"level":50');

@@ -79,9 +79,12 @@ export class AccountCopier {
 
   /** Enters the image into the new cell's catalog, and reads it back. */
   async install({ definition, tiles, erased }: AccountImage): Promise<void> {
-    const { target, attempt, from } = this.#options;
-    await target('place', { ...attempt, cell: from, phase: 'installing' });
-    const json = JSON.stringify(definition);
+    const { source, target, attempt, from } = this.#options;
+    const [completed] = await Promise.all([
+      source('completed', attempt),
+      target('place', { ...attempt, cell: from, phase: 'installing' }),
+    ]);
+    const json = JSON.stringify({ ...definition, completed });
     for (let at = 0; at < json.length; at += MOVE_RECORD_CHARS_MAX) {
       const end = at + MOVE_RECORD_CHARS_MAX;
       await target('define', { ...attempt, text: json.slice(at, end), isLast: end >= json.length });

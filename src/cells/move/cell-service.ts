@@ -9,6 +9,7 @@ import {
   type Catalog,
   type CatalogRecord,
   type CatalogState,
+  completedBy,
   type Phase,
   PLACEMENT_FORMAT,
   type Placement,
@@ -28,6 +29,7 @@ export interface CellServiceDeps extends AccountFilesDeps {
   readonly catalog: Catalog;
   readonly clock: Clock;
   readonly store: string | undefined;
+  readonly accountOf: (accessKeyId: string) => string;
   readonly usage: () => Omit<CellLoad, 'accounts'>;
   /** Whether any member is still serving a write request of the account. */
   readonly isWriting: (accountId: string) => Promise<boolean>;
@@ -91,6 +93,11 @@ export function cellService(deps: CellServiceDeps): CellApi {
     },
     image: (request) =>
       current(request).then((account) => imageOf(catalog.state, account, magnetic)),
+    async completed({ accountId }) {
+      const { scheduledQueries } = catalog.forAccount(await current({ accountId })).state;
+      const isSender = (id: string) => scheduledQueries.has(id) || deps.accountOf(id) === accountId;
+      return completedBy(catalog.state, isSender);
+    },
     userFiles: (request) => filesOf(request).userFiles(),
     async received(attempt) {
       const { tables = [] } = await receiving(attempt);
