@@ -90,6 +90,7 @@ export {
 export { objectTimes } from './object-times.ts';
 export type { FileReading } from './read-ahead.ts';
 export {
+  boundedRelation,
   listedRows,
   type ObjectsRead,
   objectsRelation,

@@ -68,6 +68,26 @@ describe('objectsRelation()', () => {
     );
   });
 
+  it('is the probe side of joins with smaller tables and with deletion lists', async () => {
+    const row = { d1: 'a', measure_name: 'm', time: 1n, ts_version: 1n };
+    const base = { ...(await written(bench, [row])), rows: 1_000_000 };
+    const list = { path: `${bench.directory}/probed.parquet`, rows: base.rows - 40, base };
+    await readRows(bench.engine, positionsStatement('FROM range(40)', list));
+    const buildSideOf = async (sql: string) => {
+      const [[, plan] = []] = await readRows(bench.engine, `EXPLAIN (FORMAT JSON) ${sql}`);
+      let [node] = JSON.parse(String(plan));
+      while (node.name !== 'HASH_JOIN') [node] = node.children;
+      return JSON.stringify(node.children[1]);
+    };
+    const read = { columns: [TIME, HOST], where: { ...ALL_TIME, fromTime: 0n as Nanos } };
+    const rows = objectsRelation({ ...read, objects: [base] });
+    const joined = `FROM (${rows}) JOIN range(40) ON time = range WHERE d1 <> 'b'`;
+    expect(await buildSideOf(joined)).not.toContain('raw_time');
+    expect(await buildSideOf(objectsRelation({ ...read, objects: [list] })!)).not.toContain(
+      'raw_time',
+    );
+  });
+
   it('reads objects with different columns together, with NULL for missing columns', async () => {
     const row = { measure_name: 'm', ts_version: 1n };
     const first = await written(bench, [{ ...row, d1: 'a', time: 1n, c0: 0.5 }], {

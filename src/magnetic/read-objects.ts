@@ -15,12 +15,14 @@
  * persistent position file: it is read as the remaining rows of its base object, and its positions
  * refer to the base.
  */
+import { sumOf } from '../base/arithmetic.ts';
 import { assert } from '../base/assert.ts';
-import type { RowBounds } from '../base/types.ts';
+import { ALL_TIMES, type RowBounds } from '../base/types.ts';
 import type { Visibility } from '../tiles/api.ts';
 import { INT64_MAX, INT64_MIN } from './int64-range.ts';
 import { type ColumnContent, type ObjectColumn, objectColumn, TYPES } from './object-layout.ts';
 import type { ObjectParts } from './object-parts.ts';
+import type { FileRead } from './object-pins.ts';
 import { optionalColumn, plainLiteral, textLiterals, timeLiteral } from './sql-text.ts';
 import { visibilityConditions } from './visible-rows.ts';
 
@@ -82,6 +84,47 @@ export function objectsRelation(read: ObjectsRead): string | undefined {
   return selects.length === 0 ? undefined : selects.join(' UNION ALL ');
 }
 
+/** An object with what the tile index knows of its rows. */
+interface BoundedObject extends ReadableObject {
+  readonly minTime: bigint;
+  readonly maxTime: bigint;
+  readonly file: FileRead['object'];
+  readonly measureNames?: readonly string[] | undefined;
+}
+
+/**
+ * Like objectsRelation() for at least one object, and also returns what DuckDB may read of the files.
+ * It omits conditions that all rows of an object satisfy, because they are costly to evaluate.
+ */
+export function boundedRelation(
+  objects: readonly BoundedObject[],
+  {
+    where: rows,
+    ...read
+  }: Pick<ObjectsRead, 'columns' | 'expectsAll'> & { readonly where: RowBounds },
+): { readonly sql: string; readonly files: readonly FileRead[] } {
+  const isWhole = ({ minTime, maxTime }: BoundedObject) =>
+    rows.fromTime <= minTime && maxTime < rows.untilTime;
+  const files: FileRead[] = [];
+  const relationOf = (some: readonly BoundedObject[], bounds: RowBounds) => {
+    const { measureNames, ...others } = bounds;
+    const isNamed = some.every((object) =>
+      object.measureNames?.every((name) => measureNames?.includes(name)),
+    );
+    const own = { ...read, where: isNamed ? others : bounds };
+    const parts = some[0] && relationParts({}, own);
+    for (const each of some)
+      files.push({ object: each.file, parts: each.visibility ? relationParts(each, own) : parts });
+    return objectsRelation({ ...own, objects: some }) ?? [];
+  };
+  const cut = objects.filter((object) => !isWhole(object));
+  const relations = [
+    relationOf(objects.filter(isWhole), { ...rows, ...ALL_TIMES }),
+    relationOf(cut, rows),
+  ];
+  return { sql: relations.flat().join(' UNION ALL '), files };
+}
+
 /** Returns the parts of an object's file that DuckDB may read for a relation without `named`. */
 export function relationParts(
   { visibility }: Pick<ReadableObject, 'visibility'>,
@@ -119,16 +162,37 @@ function selectOf(read: ObjectsRead): string {
   const { hasPositions, named } = read;
   const items = columns.map((column) => `${valueText(column, named)} AS ${column.name}`);
   if (hasPositions) items.push('file_row_number AS position');
-  const options = hasPositions || named || base ? ['file_row_number = true'] : [];
+  const isNumbered = Boolean(hasPositions || named || base);
+  const files = objectSource(
+    objects,
+    [...stored.values()],
+    isNumbered ? ['file_row_number = true'] : [],
+  );
   const condition = conditions.map(({ text }) => text).join(' AND ');
   const factor = expectsAll ? EXPECTED_SHARE ** conditions.length : 1;
-  const expected = objects.map(({ path, rows }) => ({ path, rows: rows * factor }));
+  const types = new Map<string, string>(
+    [...stored.values()].map((each) => [storedName(each), each.type]),
+  );
+  if (isNumbered) types.set('file_row_number', 'BIGINT');
+  if (base) types.set('file_index', 'UBIGINT');
+  const source = withEstimate(files, types, factor * sumOf(objects, ({ rows }) => rows));
   return (
-    `SELECT ${items.join(', ')} FROM ${objectSource(expected, [...stored.values()], options)} AS o` +
+    `SELECT ${items.join(', ')} FROM ${source} AS o` +
     (base === undefined ? '' : withoutListedRows(read.objects)) +
     (named === undefined ? '' : joinText(named)) +
     (condition === '' ? '' : ` WHERE ${condition}`)
   );
+}
+
+/**
+ * DuckDB 2.0 expects one row of files that are read by a schema, whatever `explicit_cardinality`
+ * says, and would build the hash table of every join on them. So a branch is added that it expects to
+ * have all the rows, and that has none. The random number keeps the optimizer from noticing.
+ */
+function withEstimate(source: string, types: ReadonlyMap<string, string>, rows: number): string {
+  const nulls = [...types.values()].map((type) => `CAST(NULL AS ${type})`).join(', ');
+  const none = `FROM repeat_row(${nulls}, num_rows = ${rows}) LIMIT CAST(0 * random() AS INTEGER)`;
+  return `(SELECT ${[...types.keys()].join(', ')} FROM ${source} UNION ALL (${none}))`;
 }
 
 const JOINS = { these: 'SEMI', others: 'ANTI', all: 'LEFT', updated: 'INNER' } as const;
@@ -205,12 +269,10 @@ export function objectSource(
   options: readonly string[] = [],
 ): string {
   const paths = objects.map(({ path }) => plainLiteral(path)).join(', ');
-  const rows = objects.reduce((sum, object) => sum + object.rows, 0);
   const parameters = [
     `schema = ${schemaText(columns)}`,
     // Otherwise a parent directory named `a=b` would become a column.
     'hive_partitioning = false',
-    `explicit_cardinality = ${rows}`,
     ...options,
   ];
   return `read_parquet([${paths}], ${parameters.join(', ')})`;

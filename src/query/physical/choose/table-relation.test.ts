@@ -205,7 +205,7 @@ describe('the relation of a table', () => {
       ['b', null, at(-10), 1n, 2n, null],
     ]);
     expect(text).not.toContain('FULL JOIN');
-    expect(text.match(/UNION ALL/g)).toHaveLength(1);
+    expect(text.match(/UNION ALL SELECT/g)).toHaveLength(1);
   });
 
   test('has the highest version of each row, and of equal ones the earliest', async () => {

@@ -18,16 +18,15 @@
 
 import { sumOf } from '../../../base/arithmetic.ts';
 import { type SqlTemplate, scanSlot, sqlTemplate } from '../../../base/sql-template.ts';
-import { ALL_TIMES, type RowBounds } from '../../../base/types.ts';
+import type { RowBounds } from '../../../base/types.ts';
 import type { TableEntry } from '../../../catalog/api.ts';
 import {
+  boundedRelation,
   type ColumnContent,
   type FileRead,
   type MagneticStore,
   mergedRelation,
   objectColumn,
-  objectsRelation,
-  relationParts,
 } from '../../../magnetic/api.ts';
 import type { TileSnapshot } from '../../../memory/api.ts';
 import {
@@ -181,38 +180,21 @@ class RelationBuilder {
     return scanRelation(scan, scanSlot(scan.scanId));
   }
 
-  /** Omits conditions that all rows of an object satisfy, because they are costly to evaluate. */
   #objects(
     objects: readonly TileObject[],
     columns: readonly ColumnContent[],
     expectsAll = false,
   ): string | undefined {
     const { rows, magnetic, streamed: splits } = this.#request;
-    if (splits && objects.length > 0)
-      return this.#streamed(objects, columns, { splits, isMerged: expectsAll });
-    const whole = objects.filter(
-      ({ minTime, maxTime }) => rows.fromTime <= minTime && maxTime < rows.untilTime,
-    );
-    const cut = objects.filter((object) => !whole.includes(object));
-    const relations = [[whole, { ...rows, ...ALL_TIMES }] as const, [cut, rows] as const].flatMap(
-      ([some, where]) => {
-        const { measureNames, ...others } = where;
-        const isNamed = some.every((object) =>
-          object.measureNames?.every((name) => measureNames?.includes(name)),
-        );
-        const read = { columns, expectsAll, where: isNamed ? others : where };
-        const parts = some[0] && relationParts({}, read);
-        for (const object of some)
-          this.files.push({
-            object,
-            parts: object.visibility ? relationParts(object, read) : parts,
-          });
-        return (
-          objectsRelation({ ...read, objects: some.map((one) => magnetic.readable(one)) }) ?? []
-        );
-      },
-    );
-    return relations.length === 0 ? undefined : relations.join(' UNION ALL ');
+    if (objects.length === 0) return undefined;
+    if (splits) return this.#streamed(objects, columns, { splits, isMerged: expectsAll });
+    const bounded = objects.map((file) => {
+      const { minTime, maxTime, measureNames } = file;
+      return Object.assign(magnetic.readable(file), { file, minTime, maxTime, measureNames });
+    });
+    const { sql, files } = boundedRelation(bounded, { columns, expectsAll, where: rows });
+    for (const file of files) this.files.push(file);
+    return sql;
   }
 }
 
