@@ -7,7 +7,7 @@
  */
 import type { FileRead, MagneticStore, PinObject, Requester } from '../../magnetic/api.ts';
 
-type Store = Pick<MagneticStore, 'fits' | 'withFiles'>;
+type Store = Pick<MagneticStore, 'fits' | 'withFiles' | 'borrow'>;
 
 export class FragmentFiles {
   readonly #magnetic: Store;
@@ -19,6 +19,20 @@ export class FragmentFiles {
   constructor(magnetic: Store, requester: Requester) {
     this.#magnetic = magnetic;
     this.#requester = requester;
+  }
+
+  /** Keeps files on disk for as long as `read` takes, for DuckDB. They have to fit. */
+  async pinning<T>(files: readonly FileRead[], read: () => Promise<T>): Promise<T> {
+    if (files.length === 0) return await read();
+    const held = this.#magnetic.borrow(files.map(({ object }) => object));
+    const pin = held.pinParts(files, { requester: this.#requester });
+    held.release();
+    try {
+      await pin.fetch?.();
+      return await read();
+    } finally {
+      pin.release();
+    }
   }
 
   /** The objects must be held by the statement that has sent the fragment. */

@@ -63,6 +63,7 @@ import type { FragmentRunnerMetrics } from '../metrics.ts';
 import { TileDictionaries } from '../read/tile-dictionaries.ts';
 import { FragmentFiles } from './fragment-files.ts';
 import { LocalSplits } from './local-splits.ts';
+import { withParquetScans } from './parquet-scans.ts';
 
 /**
  * Reads a fragment with open sources in a worker thread. The promise settles only once the sources
@@ -266,17 +267,19 @@ export class FragmentRunner {
 
   async #readObjects(sent: Subtree, reading: RequestContext): Promise<FragmentResult | undefined> {
     const { signal, files } = reading;
-    const { metrics } = this.#options;
+    const { metrics, magnetic } = this.#options;
     signal.throwIfAborted();
     const splits = new LocalSplits(this.#options);
     try {
-      const fragment = await splits.open(sent);
-      const rows = await files.read(fileReadsOf(fragment), (pinObject) =>
-        this.#inThread(fragment, reading, pinObject),
+      const { fragment, pinned, readings } = withParquetScans(await splits.open(sent), magnetic);
+      const rows = await files.pinning(pinned, () =>
+        files.read(fileReadsOf(fragment), (pinObject) =>
+          this.#inThread(fragment, reading, pinObject),
+        ),
       );
       splits.requestFromCaches();
       metrics.objectFragments.inc({ outcome: 'finished' });
-      return rows;
+      return rows?.readings ? { ...rows, readings: [...rows.readings, ...readings] } : rows;
     } catch (error) {
       metrics.objectFragments.inc({ outcome: signal.aborted ? 'cancelled' : 'failed' });
       throw error instanceof ReadCancelled ? new RunFailure('cancelled', 'cancelled') : error;

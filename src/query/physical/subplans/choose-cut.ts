@@ -1,6 +1,6 @@
 /** Decides whether a query runs as subplans, and how its rows are divided among them. Pure. */
 import { sumOf } from '../../../base/arithmetic.ts';
-import { COSTS, groupsMax, readsBySeries, rowsOf } from '../../../operators/api.ts';
+import { COSTS, groupsMax, readsBySeries, rowsOf, valueKeysOf } from '../../../operators/api.ts';
 import { MEASURE_NAME_ID, type TileObject } from '../../../tiles/api.ts';
 import { type Cut, cutsOf, sqlPlan } from '../../plan/api.ts';
 import { sharingOf } from '../choose/shared-objects.ts';
@@ -15,18 +15,23 @@ export interface SizedScan {
   readonly hotRows: number;
 }
 
-/** Returns the cut, and the scan with the most rows, for which it is made. */
+/**
+ * Returns the cut, and the scan with the most rows, for which it is made. Whether a kernel that groups
+ * by measures runs depends on a sample of their values, so only `runsKernel` can tell.
+ */
 export function chooseCut<Scan extends SizedScan>(
   query: LogicalQuery,
   scans: readonly Scan[],
   resources: Resources,
+  runsKernel: (scanned: ScannedTable) => boolean = () => false,
 ): { readonly cut: Cut; readonly largest: Scan } | undefined {
   const [largest] = scans.toSorted((a, b) => rowsOf(b.objects) - rowsOf(a.objects));
   if (!largest || !sharingOf(largest.objects, largest.scanned, resources)) return undefined;
   const { scanned, objects } = largest;
   const { broadcastRowsMax } = resources.thresholds;
   const { hasManyGroups } = resources;
-  const hasKernel = scanned.divisibleKernel !== undefined && !hasManyGroups;
+  const kernel = hasManyGroups ? undefined : scanned.divisibleKernel;
+  const hasKernel = kernel && (valueKeysOf(kernel).length === 0 || runsKernel(scanned));
   // Searches and kernels with few groups have exchanges of their own.
   if (hasKernel && !hasLargeStates(largest, resources)) return undefined;
   const inSql = sqlPlan(query.plan, query, { exactScans: true });

@@ -8,8 +8,10 @@
  * A subplan below a further exchange may merge their groups first, in partitions.
  */
 
+import { FastPaths } from '../../../base/fast-paths.ts';
 import { type Cut, sqlPlan } from '../../plan/api.ts';
 import type { Rooted } from '../choose/choose-sql.ts';
+import { ScanChoices } from '../choose/scan-choices.ts';
 import type { ScannedTable } from '../scanned-table.ts';
 import { chooseCut, keyIdOf } from './choose-cut.ts';
 import {
@@ -31,7 +33,9 @@ export function chooseSubplans(
   const { query, statistics, choices, resources } = choosing;
   const open = tables.map((table) => choices.open(table));
   const scans = open.map(dividedScan);
-  const chosen = areWorthSending(open, resources) && chooseCut(query, scans, resources);
+  const chosen =
+    areWorthSending(open, resources) &&
+    chooseCut(query, scans, resources, (scanned) => runsKernel(scanned, choosing));
   if (!chosen) return undefined;
   const { cut, largest } = chosen;
   if (tables.some(({ plan }) => statistics.remoteGroups(plan.scan))) return 'needs-rows';
@@ -57,6 +61,17 @@ export function chooseSubplans(
   if (root === undefined) return undefined;
   query.fastPaths.recordUse('subplans');
   return { logical: sqlPlan(query.plan, query), root };
+}
+
+/** Makes the choice on trial, so that it claims nothing and records no fast path. */
+function runsKernel(
+  scanned: ScannedTable,
+  { query, statistics, choices, resources }: Choosing,
+): boolean {
+  const sourcesOf = (table: ScannedTable) => choices.open(table);
+  const fastPaths = new FastPaths(query.fastPaths.disabled);
+  const trial = new ScanChoices({ ...statistics, sourcesOf }, resources, fastPaths);
+  return trial.aggregate(scanned) !== undefined;
 }
 
 /** The first scan is the largest. */
