@@ -88,6 +88,13 @@ describe('objectsRelation()', () => {
     );
   });
 
+  it('can be read by a correlated subquery', async () => {
+    const object = await written(bench, [{ d1: 'a', measure_name: 'm', time: 1n, ts_version: 1n }]);
+    const rows = objectsRelation({ columns: [TIME], objects: [object] });
+    const sql = `FROM range(3) WHERE EXISTS (FROM (${rows}) WHERE time <> range) ORDER BY 1`;
+    expect(await readRows(bench.engine, sql)).toEqual([[0n], [2n]]);
+  });
+
   it('reads objects with different columns together, with NULL for missing columns', async () => {
     const row = { measure_name: 'm', ts_version: 1n };
     const first = await written(bench, [{ ...row, d1: 'a', time: 1n, c0: 0.5 }], {

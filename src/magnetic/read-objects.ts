@@ -93,8 +93,8 @@ interface BoundedObject extends ReadableObject {
 }
 
 /**
- * Like objectsRelation() for at least one object, and also returns what DuckDB may read of the files.
- * It omits conditions that all rows of an object satisfy, because they are costly to evaluate.
+ * Like objectsRelation() for at least one object, and also returns what DuckDB may read of the
+ * files. It omits conditions that all rows of an object satisfy, because evaluating them is slow.
  */
 export function boundedRelation(
   objects: readonly BoundedObject[],
@@ -186,12 +186,13 @@ function selectOf(read: ObjectsRead): string {
 
 /**
  * DuckDB 2.0 expects one row of files that are read by a schema, whatever `explicit_cardinality`
- * says, and would build the hash table of every join on them. So a branch is added that it expects to
- * have all the rows, and that has none. The random number keeps the optimizer from noticing.
+ * says, and would build the hash table of every join on them. So a branch is added that it expects
+ * to have all the rows, and that has none. The optimizer would remove it if its limit were a
+ * constant, and a correlated subquery would be refused if the limit were volatile.
  */
 function withEstimate(source: string, types: ReadonlyMap<string, string>, rows: number): string {
   const nulls = [...types.values()].map((type) => `CAST(NULL AS ${type})`).join(', ');
-  const none = `FROM repeat_row(${nulls}, num_rows = ${rows}) LIMIT CAST(0 * random() AS INTEGER)`;
+  const none = `FROM repeat_row(${nulls}, num_rows = ${rows}) LIMIT (SELECT 0)`;
   return `(SELECT ${[...types.keys()].join(', ')} FROM ${source} UNION ALL (${none}))`;
 }
 

@@ -159,8 +159,9 @@ export interface Exchange extends Metered {
   readonly to: 'threads' | 'processes';
   readonly fragments: readonly Subtree[];
   /**
-   * Present if its only fragment is a subplan over further exchanges, whose rows come in partitions.
-   * When these have run, it is sent to several processes, each with some partitions (partitions.ts).
+   * Present if its only fragment is a subplan over further exchanges, whose rows come in
+   * partitions. When these have run, it is sent to several processes, each with some of the
+   * partitions (partitions.ts).
    */
   readonly merging?: {
     /** One for each partition. */

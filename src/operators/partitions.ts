@@ -2,7 +2,7 @@
  * Merges groups in partitions. Their blocks pass through the statement's process, which does not
  * decode them, so no fragment depends on another process and each can be repeated anywhere. Pure.
  *
- *     subplans ─► blocks by the hash of their keys ─► a subplan for some partitions each ─► few rows
+ *     subplans ─► blocks by the hash of their keys ─► a subplan for each share ─► few rows
  */
 import { sumOf } from '../base/arithmetic.ts';
 import { assertDefined } from '../base/assert.ts';

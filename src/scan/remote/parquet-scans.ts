@@ -1,7 +1,7 @@
 /**
- * Lets DuckDB read the objects of a subplan itself, which takes a fraction of the time of passing it
- * their rows. Only the process that runs the subplan knows its paths, and whether the files fit in
- * its disk cache together.
+ * Lets DuckDB read the objects of a subplan itself, which takes a fraction of the time of passing
+ * it their rows. Only the process that runs the subplan knows its paths, and whether the files fit
+ * in its disk cache together.
  */
 import { sumOf } from '../../base/arithmetic.ts';
 import { type SqlTemplate, withRelations } from '../../base/sql-template.ts';

@@ -16,8 +16,8 @@ export interface SizedScan {
 }
 
 /**
- * Returns the cut, and the scan with the most rows, for which it is made. Whether a kernel that groups
- * by measures runs depends on a sample of their values, so only `runsKernel` can tell.
+ * Returns the cut, and the scan with the most rows, for which it is made. Whether a kernel that
+ * groups by measures runs depends on a sample of their values, so only `runsKernel` can tell.
  */
 export function chooseCut<Scan extends SizedScan>(
   query: LogicalQuery,

@@ -1,5 +1,5 @@
 /**
- * Turns the aggregates of distinct values into two groupings, each of which can be computed in parts:
+ * Turns the aggregates of distinct values into two groupings, which can be computed in parts:
  *
  *     aggregate [site]  count(DISTINCT x), sum(y)        aggregate [site]  count(v), sum(s)
  *                                                  ──►     aggregate [site, v]  s := sum(y)
