@@ -79,9 +79,10 @@ describe('objectsRelation()', () => {
       while (node.name !== 'HASH_JOIN') [node] = node.children;
       return JSON.stringify(node.children[1]);
     };
-    const read = { columns: [TIME, HOST], where: { ...ALL_TIME, fromTime: 0n as Nanos } };
+    const columns = [TIME, HOST, { kind: 'measure-name' } as const];
+    const read = { columns, where: { ...ALL_TIME, fromTime: 0n as Nanos } };
     const rows = objectsRelation({ ...read, objects: [base] });
-    const joined = `FROM (${rows}) JOIN range(40) ON time = range WHERE d1 <> 'b'`;
+    const joined = `FROM (${rows}) JOIN range(4) ON time = range WHERE d1 = 'a' AND measure_name = 'm'`;
     expect(await buildSideOf(joined)).not.toContain('raw_time');
     expect(await buildSideOf(objectsRelation({ ...read, objects: [list] })!)).not.toContain(
       'raw_time',

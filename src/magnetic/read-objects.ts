@@ -185,15 +185,29 @@ function selectOf(read: ObjectsRead): string {
 }
 
 /**
+ * Columns that are this far apart share their origin in the empty branch, because its operators
+ * have buffers for each column. If all shared one, conditions on two of them would contradict each
+ * other, and the optimizer would remove the branch.
+ */
+const DISTINCT_ORIGINS = 32;
+
+/**
  * DuckDB 2.0 expects one row of files that are read by a schema, whatever `explicit_cardinality`
  * says, and would build the hash table of every join on them. So a branch is added that it expects
  * to have all the rows, and that has none. The optimizer would remove it if its limit were a
  * constant, and a correlated subquery would be refused if the limit were volatile.
  */
 function withEstimate(source: string, types: ReadonlyMap<string, string>, rows: number): string {
-  const nulls = [...types.values()].map((type) => `CAST(NULL AS ${type})`).join(', ');
-  const none = `FROM repeat_row(${nulls}, num_rows = ${rows}) LIMIT (SELECT 0)`;
-  return `(SELECT ${[...types.keys()].join(', ')} FROM ${source} UNION ALL (${none}))`;
+  const origins = [...types.values()].map((type, at) => `${at % DISTINCT_ORIGINS}:${type}`);
+  const distinct = [...new Set(origins)];
+  const nulls = distinct.map((origin) => `CAST(NULL AS ${origin.split(':')[1]})`);
+  const none = `FROM repeat_row(${nulls.join(', ')}, num_rows = ${rows}) LIMIT (SELECT 0)`;
+  const items = origins.map((origin) => `column${distinct.indexOf(origin)}`);
+  const branches = [
+    `SELECT ${[...types.keys()].join(', ')} FROM ${source}`,
+    `(SELECT ${items.join(', ')} FROM (${none}))`,
+  ];
+  return `(${branches.join(' UNION ALL ')})`;
 }
 
 const JOINS = { these: 'SEMI', others: 'ANTI', all: 'LEFT', updated: 'INNER' } as const;
