@@ -9,8 +9,8 @@ import type { FragmentResult, Subtree } from './operators.ts';
 /**
  * Version of the wire format of requests and responses, including kernels and their aggregate
  * states, and of compactions. Processes exchange fragments only if their versions match, so
- * increment it whenever the format, its meaning or DuckDB's hash() changes. fragment-format.test.ts detects most
- * such changes.
+ * increment it whenever the format, its meaning or DuckDB's hash() changes. Most such changes are
+ * detected by fragment-format.test.ts.
  */
 export const FRAGMENT_FORMAT = 23;
 

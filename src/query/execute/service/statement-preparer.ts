@@ -164,7 +164,7 @@ export class StatementPreparer {
     return await this.#long.run(validateInSteps(sql, deps, options), caller.accountId);
   }
 
-  /** Chooses another physical plan after an operator has given up, with `isAlone` for one thread. */
+  /** Chooses another plan after an operator has given up, with `isAlone` for one thread. */
   async reopen(
     planned: PlannedQuery,
     request: StatementRequest,

@@ -91,7 +91,7 @@ interface Rows {
   readonly others: readonly ScannedTable[];
 }
 
-/** Chooses the SQL of a piece of the query, in which the rows take the place of the divided scan. */
+/** Chooses the SQL of a piece of the query, in which the rows replace the divided scan. */
 export function sqlOverRows(
   piece: Pick<QueryPlan, 'relation' | 'outputs' | 'lastColumn'>,
   { union, columns, others }: Rows,

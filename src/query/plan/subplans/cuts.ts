@@ -62,7 +62,7 @@ export interface Cut extends Pick<Spread, 'keys'> {
   readonly merge?: Merge | undefined;
 }
 
-/** A cut of the rest, for any division of the parts' rows that keeps those with equal keys together. */
+/** A cut of the rest, for any division of the parts' rows that keeps equal keys together. */
 export interface Merge extends Pick<Cut, 'part' | 'columns' | 'rest' | 'lastColumn'> {
   readonly keys: readonly Column[];
 }

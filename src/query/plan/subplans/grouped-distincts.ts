@@ -12,7 +12,7 @@ import { complete } from '../kernel-input.ts';
 import { columnOf, type NewColumn } from '../new-expressions.ts';
 import { dividerOfRows } from './phases.ts';
 
-/** Returns undefined unless the relation is a grouping whose distinct values are of one expression. */
+/** Returns undefined unless it is a grouping whose distinct values are all of one expression. */
 export function groupedDistincts(relation: Relation, newColumn: NewColumn): Relation | undefined {
   if (relation.kind !== 'aggregate' || relation.sets.length > 1) return undefined;
   const calls = relation.aggregates.filter(({ distinct }) => distinct);
