@@ -29,8 +29,8 @@ import { type Positions, ValueKey } from './value-keys.ts';
 
 /** Rows are not reordered if runs of equal values are at least this long on average. */
 const RUN_ROWS_MIN = 3;
-/** Nor do they get a slot each if the runs are this long. */
-const SLOTTED_RUN_ROWS_MIN = 6;
+/** Nor do they get a slot each. Unless a key is hashed, that takes runs of this length. */
+const UNHASHED_RUN_ROWS_MIN = 6;
 /** After a vector with short runs, this many times its rows are not searched for runs. */
 const SCATTERED_FACTOR = 12;
 /** With more values than this, few repeat within a vector, so reordering gains nothing. */
@@ -62,6 +62,7 @@ export class ValueGroups {
   /** The numbers that occur. */
   readonly #found = new Int32Array(CHUNK_ROWS_MAX);
   readonly #takeRows: boolean;
+  readonly #slottedMin: number;
   #scatteredRows = 0;
 
   /**
@@ -76,6 +77,9 @@ export class ValueGroups {
   ) {
     this.#takeRows = takeRows;
     this.#keys = keys.map((key) => valueKeyOf(key, ordinals));
+    this.#slottedMin = this.#keys.some((key) => key.isHashed)
+      ? RUN_ROWS_MIN
+      : UNHASHED_RUN_ROWS_MIN;
     this.#pairs = keys.slice(1).map(() => new PairTable());
     this.#numbers = this.#keys.at(-1)!.numbers;
     this.#slots = slots;
@@ -128,7 +132,7 @@ export class ValueGroups {
     loops.beginRuns(rows);
     for (const key of this.#keys) key.splitRuns(rows);
     const sortedMin = this.#highest > REORDERED_VALUES_MAX ? 1 : RUN_ROWS_MIN;
-    const runRowsMin = this.#takeRows ? SLOTTED_RUN_ROWS_MIN : sortedMin;
+    const runRowsMin = this.#takeRows ? this.#slottedMin : sortedMin;
     const runs = loops.listRuns(rows, Math.ceil(count / runRowsMin));
     if (runs === 0) this.#scatteredRows = SCATTERED_FACTOR * count;
     return runs;

@@ -48,6 +48,11 @@ export class ValueKey {
     this.#recent = type === 'varchar' || type === 'boolean' ? NO_INTS : new Int32Array(RECENT_INTS);
   }
 
+  /** Whether its values are numbered by their hashes, which takes several times as long. */
+  get isHashed(): boolean {
+    return this.#recent !== NO_INTS;
+  }
+
   bind(rows: VectorRows): void {
     this.#view.bind(rows);
   }
