@@ -45,6 +45,8 @@ export interface ObjectsRead {
   readonly where?: RowBounds;
   /** Whether DuckDB is to expect that all rows satisfy it. */
   readonly expectsAll?: boolean;
+  /** Whether the caller joins the rows with nothing, which saves the cost of an estimate. */
+  readonly isUnjoined?: boolean;
   /** A further column, `position`, says where each row is in its object. */
   readonly hasPositions?: true;
   /** A position file to apply; only for a single object. */
@@ -101,7 +103,7 @@ export function boundedRelation(
   {
     where: rows,
     ...read
-  }: Pick<ObjectsRead, 'columns' | 'expectsAll'> & { readonly where: RowBounds },
+  }: Pick<ObjectsRead, 'columns' | 'expectsAll' | 'isUnjoined'> & { readonly where: RowBounds },
 ): { readonly sql: string; readonly files: readonly FileRead[] } {
   const isWhole = ({ minTime, maxTime }: BoundedObject) =>
     rows.fromTime <= minTime && maxTime < rows.untilTime;
@@ -175,7 +177,8 @@ function selectOf(read: ObjectsRead): string {
   );
   if (isNumbered) types.set('file_row_number', 'BIGINT');
   if (base) types.set('file_index', 'UBIGINT');
-  const source = withEstimate(files, types, factor * sumOf(objects, ({ rows }) => rows));
+  const expected = factor * sumOf(objects, ({ rows }) => rows);
+  const source = read.isUnjoined && !named && !base ? files : withEstimate(files, types, expected);
   return (
     `SELECT ${items.join(', ')} FROM ${source} AS o` +
     (base === undefined ? '' : withoutListedRows(read.objects)) +

@@ -217,7 +217,7 @@ export async function withDatabase(work: (database: Database) => Promise<unknown
 export class Database {
   readonly world: IngestWorld;
   readonly #engine: Engine;
-  readonly #magnetic: MagneticStore;
+  readonly magnetic: MagneticStore;
   readonly #uncached: MagneticStore;
   readonly #ranged: Store['ranged'];
   readonly #maintenance: TileScheduler;
@@ -251,7 +251,7 @@ export class Database {
     const { catalog, memory, ingest, clock } = world;
     this.world = world;
     this.#engine = engine;
-    this.#magnetic = magnetic;
+    this.magnetic = magnetic;
     this.#uncached = uncached;
     this.#ranged = ranged;
     catalog.onChange((change) => {
@@ -342,7 +342,7 @@ export class Database {
   async offload(table: string): Promise<number> {
     const { catalog, clock } = this.world;
     const { id } = catalog.own.table({ database: 'iot', table });
-    const magnetic = this.#magnetic;
+    const magnetic = this.magnetic;
     const deps = { catalog, clock, magnetic, logger, timers: systemTimers };
     const others = () =>
       [...catalog.state.tiles.manifests.values()].filter((manifest) => manifest.table !== id);
@@ -355,7 +355,7 @@ export class Database {
 
   get refreshDeps(): ViewRefreshDeps {
     const { catalog, clock, memory } = this.world;
-    const stores = { catalog, memory, magnetic: this.#magnetic, scheduler: this.#maintenance };
+    const stores = { catalog, memory, magnetic: this.magnetic, scheduler: this.#maintenance };
     const queries = this.#executors.get('default') as QueryService;
     return { catalog, clock, queries, viewObjects: viewObjects(stores), creatorOf: () => OWNER };
   }
@@ -398,7 +398,7 @@ export class Database {
   /** Decodes the objects of a table into the caches of these executors. */
   async cacheObjects(name: string, executors: readonly Executor[] = ['default']): Promise<void> {
     const table = this.world.catalog.own.table({ database: 'iot', table: name });
-    const deps = { table, columns: measuresOf(table), magnetic: this.#magnetic };
+    const deps = { table, columns: measuresOf(table), magnetic: this.magnetic };
     const objects = this.#tilesOf(name).flatMap((tile) => tile.objects);
     const decodable = objects.map((object) => decodableObject(object, deps));
     for (const executor of executors) {
@@ -416,7 +416,7 @@ export class Database {
   /** Returns what a member needs to fetch the hot rows, all of which another member holds. */
   cluster(): ClusterSnapshotDeps {
     const { catalog, memory, clock } = this.world;
-    const stores = { catalog, memory, clock, magnetic: this.#magnetic };
+    const stores = { catalog, memory, clock, magnetic: this.magnetic };
     return { ...stores, ...this.#cluster!, timers: systemTimers, logger };
   }
 
@@ -572,7 +572,7 @@ export class Database {
     }: ExecutorSettings = EXECUTOR_SETTINGS[name];
     const thresholds = isForced ? this.#forced : fixed;
     const { catalog, memory, clock } = this.world;
-    const magnetic = ranges ? this.#ranged[ranges] : isStreamed ? this.#uncached : this.#magnetic;
+    const magnetic = ranges ? this.#ranged[ranges] : isStreamed ? this.#uncached : this.magnetic;
     const engine = thresholds === LOWERED ? withManyRows(this.#engine) : this.#engine;
     const workers = new InProcessWorkers(engine, memory, { workers: 3 });
     const stores = { catalog, memory, magnetic, clock, timers: systemTimers };

@@ -4,6 +4,8 @@ import type { FastPaths } from '../../../base/fast-paths.ts';
 import { withRelations } from '../../../base/sql-template.ts';
 import { OBJECT_ROW_GROUP_ROWS } from '../../../magnetic/api.ts';
 import { type Aggregate, type BySeries, partitionsIn } from '../../../operators/api.ts';
+import { subqueryOf, walk } from '../../analyse/tree.ts';
+import type { Relation } from '../../analyse/typed.ts';
 import { lowerQuery, sortsAllRows, threadBytesOf } from '../../lower/api.ts';
 import {
   type PlannedPasses,
@@ -42,7 +44,11 @@ export function sqlOver(
   const { rest, ordered, unread } = withOrdered(logical, tables, query, choices);
   if (rest.direct && ordered[0] && !subplan)
     return { logical, root: { kind: 'output', result: rest.direct, input: ordered[0] } };
-  const shape = { isSorted: sortsAllRows(rest), isLimited: takesFirstRows(rest) };
+  const shape = {
+    isSorted: sortsAllRows(rest),
+    isLimited: takesFirstRows(rest),
+    isUnjoined: !mayJoin(rest),
+  };
   const read = new SqlInputs();
   for (const table of unread) if (!choices.forSql(table, read, shape)) return undefined;
   for (const operator of ordered) read.addOrdered(operator);
@@ -111,4 +117,24 @@ function takesFirstRows({ relation }: QueryPlan): boolean {
     else hasLimit ||= at.kind === 'sort' && (at.limit ?? Infinity) <= OBJECT_ROW_GROUP_ROWS;
   }
   return hasLimit && at.kind === 'scan';
+}
+
+const LOWERED_TO_JOINS: ReadonlySet<Relation['kind']> = new Set([
+  'join',
+  'set',
+  'unnest',
+  'window',
+]);
+
+function mayJoin({ relation }: QueryPlan): boolean {
+  let found = false;
+  walk(relation, {
+    relation: ({ kind }) => {
+      found ||= LOWERED_TO_JOINS.has(kind);
+    },
+    expression: (each) => {
+      found ||= subqueryOf(each) !== undefined;
+    },
+  });
+  return found;
 }

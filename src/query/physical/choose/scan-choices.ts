@@ -56,6 +56,8 @@ export interface StatementShape {
   readonly isSorted: boolean;
   /** Whether it ends after the first rows of its only scan. */
   readonly isLimited: boolean;
+  /** Whether its SQL is certain to join nothing. */
+  readonly isUnjoined: boolean;
 }
 
 /** What SQL reads, apart from the groups of aggregates. */
@@ -278,7 +280,12 @@ export class ScanChoices {
   #addRelation(
     { scanned, sources }: OpenScan,
     sql: SqlInputs,
-    { isSorted, isLimited, found }: StatementShape & { readonly found: Scan | undefined },
+    {
+      isSorted,
+      isLimited,
+      isUnjoined,
+      found,
+    }: StatementShape & { readonly found: Scan | undefined },
   ): void {
     const { magnetic, engineBytesMax } = this.#deps;
     const { scan: scanId } = scanned.plan;
@@ -300,6 +307,7 @@ export class ScanChoices {
       narrowing: scanned.narrowing,
       streamed: isStreamed ? this.#splits(scanned) : undefined,
       isLimited,
+      isUnjoined,
       rows: scanned.request,
       isStaged: isSorted && isLargeJoin(scanned.plan, rewritten, engineBytesMax),
       magnetic,

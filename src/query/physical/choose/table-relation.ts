@@ -66,6 +66,8 @@ export interface RelationRequest {
   readonly streamed?: ScanSplits | undefined;
   /** Whether the statement ends after its first rows. */
   readonly isLimited?: boolean;
+  /** Whether the statement joins nothing. */
+  readonly isUnjoined?: boolean;
   readonly magnetic: Pick<MagneticStore, 'readable'>;
   readonly newScanId: () => number;
 }
@@ -192,7 +194,9 @@ class RelationBuilder {
       const { minTime, maxTime, measureNames } = file;
       return Object.assign(magnetic.readable(file), { file, minTime, maxTime, measureNames });
     });
-    const { sql, files } = boundedRelation(bounded, { columns, expectsAll, where: rows });
+    const isUnjoined = !expectsAll && this.#request.isUnjoined === true;
+    const read = { columns, expectsAll, isUnjoined, where: rows };
+    const { sql, files } = boundedRelation(bounded, read);
     for (const file of files) this.files.push(file);
     return sql;
   }
