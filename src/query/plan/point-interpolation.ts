@@ -41,7 +41,8 @@ const [PIECES] = scalars({
     lower: sql(([series]) => {
       const points = `list_filter(${series}, lambda p: p."value" IS NOT NULL)`;
       const zipped = `list_zip(${points}, list_slice(${points}, 2, -1))`;
-      const pairs = `list_filter(${zipped}, lambda p: p[1]."time" IS DISTINCT FROM p[2]."time")`;
+      // The NULL with which list_zip() pads has the time of another point.
+      const pairs = `list_filter(${zipped}, lambda p: p[2] IS NULL OR p[1]."time" <> p[2]."time")`;
       const piece = `CASE WHEN p[2] IS NULL THEN [p[1]] ELSE [p[1], p[2]] END`;
       const pieces = `list_transform(${pairs}, lambda p: {'start': p[1]."time", 'piece': ${piece}})`;
       const first = `{'start': ${-(2n ** 63n)}, 'piece': list_slice(${series}, 1, 0)}`;

@@ -186,10 +186,19 @@ const reduce: SqlTextOf = ([list = '', start = '', step = '', finish = ''], type
   return reduceText(list, { start, type, element: elementOf(listType) }, { step, finish });
 };
 
-const zipWith: SqlTextOf = ([first = '', second = '', lambda = '']) =>
+/** list_zip() pads with NULL rows whose fields have another row's values. CASE clears them. */
+export function zippedText(item: string, at: number, list: SqlType | undefined): string {
+  const value = `${item}[${at + 1}]`;
+  return elementOf(list).kind === 'row'
+    ? `(CASE WHEN ${value} IS NOT NULL THEN ${value} END)`
+    : value;
+}
+
+const zipWith: SqlTextOf = ([first = '', second = '', lambda = ''], types) =>
   boundBoth(first, second, (a, b) => {
     const pair = freshName('pair', a, b, lambda);
-    const body = applyLambda(lambda, [`${pair}[1]`, `${pair}[2]`]);
+    const elements = [0, 1].map((at) => zippedText(pair, at, types.arguments[at]));
+    const body = applyLambda(lambda, elements);
     const zipped = `list_transform(list_zip(${a}, ${b}), lambda ${pair}: ${body})`;
     return `CASE WHEN ${a} IS NULL OR ${b} IS NULL THEN NULL ELSE ${zipped} END`;
   });

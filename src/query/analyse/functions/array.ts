@@ -11,7 +11,7 @@ import {
   type SqlType,
   UNKNOWN,
 } from '../types.ts';
-import { arrayLambdas, arraySets, positionText, removeText } from './array-search.ts';
+import { arrayLambdas, arraySets, positionText, removeText, zippedText } from './array-search.ts';
 import { castText } from './casts.ts';
 import { sameAs, scalars, sql } from './define.ts';
 import { appendElement, concatenated, prependElement } from './operators.ts';
@@ -171,7 +171,9 @@ const zip: SqlTextOf = (args, types) =>
     const missing = lists.map((list) => `${list} IS NULL`).join(' OR ');
     if (element.kind !== 'row') return zipped;
     const names = physicalFieldNames(element.fields);
-    const fields = names.map((name, at) => `'${name}': item_1[${at + 1}]`).join(', ');
+    const fields = names
+      .map((name, at) => `'${name}': ${zippedText('item_1', at, types.arguments[at])}`)
+      .join(', ');
     const rows = `list_transform(${zipped}, lambda item_1: {${fields}})`;
     return `CASE WHEN ${missing} THEN NULL ELSE ${rows} END`;
   });
