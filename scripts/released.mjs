@@ -6,7 +6,7 @@
  * Older rows are sealed into objects by advancing the manual clock two days, and their tiles are
  * offloaded to a manifest. Later rows stay in the WAL, in a table with comments, renamed columns
  * and a dropped column. The fixture also has tags, a disabled scheduled query, two batch loads, an
- * UNLOAD, a user, a database of another account, a plain view, a downsampled view, and a
+ * UNLOAD, objects with series indexes, a user, a database of another account, a plain view, a downsampled view, and a
  * materialized view with stored and stale bins.
  */
 import { spawn, spawnSync } from 'node:child_process';
@@ -70,6 +70,7 @@ const QUERIES = [
   `SHOW CREATE VIEW ${DATABASE}.totals`,
   `SHOW CREATE MATERIALIZED VIEW ${DATABASE}.coarse`,
   `SELECT * FROM ${DATABASE}.coarse ORDER BY time`,
+  `SELECT host, max(time), max_by(load, time) FROM ${DATABASE}.fleet GROUP BY 1 ORDER BY 1`,
 ];
 
 const [name] = process.argv.slice(2);
@@ -136,13 +137,14 @@ async function fill(url) {
     DatabaseName: DATABASE,
     Tags: [{ Key: 'team', Value: 'a' }],
   });
-  for (const TableName of ['archive', 'hosts', 'loaded', 'recent', 'results']) {
+  for (const TableName of ['archive', 'fleet', 'hosts', 'loaded', 'recent', 'results']) {
     await call(url, 'CreateTable', { DatabaseName: DATABASE, TableName, ...LATE });
   }
   const nowMs = Date.now();
   for (let day = 0; day < 4; day++) {
     for (const table of ['archive', 'hosts'])
       await writeHosts(url, nowMs - day * 86_400_000, table);
+    await writeHosts(url, nowMs - day * 86_400_000, 'fleet', 100);
   }
   await loadFile(url, nowMs - 3_600_000, 1);
   // What this one replaces is kept, so that it can be taken back.
@@ -167,9 +169,9 @@ async function fill(url) {
   await call(url, 'Query', { QueryString: `DELETE FROM ${DATABASE}.hosts WHERE note = 'ü6'` });
 }
 
-async function writeHosts(url, endMs, TableName = 'hosts') {
+async function writeHosts(url, endMs, TableName = 'hosts', hosts = 5) {
   const Records = Array.from({ length: 100 }, (_, row) => ({
-    Dimensions: [{ Name: 'host', Value: `h${row % 5}` }],
+    Dimensions: [{ Name: 'host', Value: `h${row % hosts}` }],
     MeasureName: 'metrics',
     MeasureValueType: 'MULTI',
     MeasureValues: [

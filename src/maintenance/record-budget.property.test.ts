@@ -31,6 +31,7 @@ function worstEntry(dimensions: number[], columns: number[], listedBytesMax: num
     largeColumns: columns.map((id) => ({ id, textMib: 999_999 })),
     summarySpanNanos: 2n ** 63n,
     index: [LARGE, LARGE, LARGE] as never,
+    seriesDigest: 'x'.repeat(24),
     series: {
       count: 2 ** 31,
       slot: SETTLED,

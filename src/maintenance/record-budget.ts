@@ -16,7 +16,7 @@ import type { TableSchema } from '../catalog/api.ts';
 import type { ObjectContents, ObjectLayout } from '../magnetic/api.ts';
 
 /** An entry without its lists: the key, counts, times, a sample of series, and a time of deletion. */
-const ENTRY_BYTES = 670;
+const ENTRY_BYTES = 700;
 const DIMENSION_BYTES = 5;
 const MEASURE_BYTES = 8;
 /** A column of strings may also be listed as large, with its size. */

@@ -12,6 +12,7 @@ export {
 } from './manifest.ts';
 export { type ManifestJson, manifestFromJson, manifestToJson } from './manifest-json.ts';
 export { canHold, type SpaceRange, spaceRangesOf } from './pruning.ts';
+export { supersededBy, withDistinctSeries } from './same-series.ts';
 export {
   type KeyRange,
   MEASURE_NAME_ID,

@@ -11,8 +11,8 @@
  * The values of the pseudo-dimension -1 are the summary's span length and the ids of the large
  * columns. Older versions either treat it as a dimension that no table has, or read
  * only its first value. The pseudo-dimension 99999 has the facts about the series, 99998 the
- * location of the series index, and 99997 that of the tail. Versions that do not know one of them
- * keep it as a dimension that no table has.
+ * location of the series index and then the digest of the series, and 99997 the location of the
+ * tail. Versions that do not know one of them keep it as a dimension that no table has.
  *
  * A list is written inline or, in a snapshot, as an index into a table of lists, because most
  * objects of a table have the same columns.
@@ -123,7 +123,9 @@ export function objectToJson(object: TileObject, lists: ListWriter): TileObjectJ
     );
   }
   if (object.series !== undefined) values.push(SERIES_ID, [seriesFactsToText(object.series)]);
-  if (object.index !== undefined) values.push(INDEX_ID, [object.index.join()]);
+  const { index, seriesDigest } = object;
+  if (index !== undefined)
+    values.push(INDEX_ID, seriesDigest ? [index.join(), seriesDigest] : [index.join()]);
   if (object.tail !== undefined) values.push(TAIL_ID, [tailText(object.tail)]);
   return [
     1,
@@ -151,13 +153,13 @@ export function objectFromJson(json: TileObjectJson, lists: ListReader): TileObj
   let dimensionValues = NO_VALUES;
   let extras: readonly string[] = [];
   let series: string | undefined;
-  let index: string | undefined;
+  let index: readonly string[] = [];
   let tail: string | undefined;
   for (let at = VALUES_AT; at < json.length; at += 2) {
     const [id, list] = [json[at] as number, lists.texts(json[at + 1] as TextsJson)];
     if (id === SPAN_ID) extras = list;
     else if (id === SERIES_ID) series = list[0];
-    else if (id === INDEX_ID) index = list[0];
+    else if (id === INDEX_ID) index = list;
     else if (id === TAIL_ID) tail = list[0];
     else
       dimensionValues = (dimensionValues === NO_VALUES ? new Map() : dimensionValues).set(id, list);
@@ -178,10 +180,11 @@ export function objectFromJson(json: TileObjectJson, lists: ListReader): TileObj
   if (extras[0] !== undefined) object.summarySpanNanos = BigInt(extras[0]);
   if (extras.length > 1) object.largeColumns = extras.slice(1).map(largeColumnOf);
   if (series !== undefined) object.series = seriesFactsFromText(series);
-  if (index !== undefined) {
-    const [offset = 0, length = 0, checksum = 0] = index.split(',').map(Number);
+  if (index[0] !== undefined) {
+    const [offset = 0, length = 0, checksum = 0] = index[0].split(',').map(Number);
     object.index = [offset, length, checksum];
   }
+  if (index[1] !== undefined) object.seriesDigest = index[1];
   if (tail !== undefined) object.tail = tailOf(tail, bytes);
   return object;
 }

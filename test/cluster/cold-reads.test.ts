@@ -60,6 +60,24 @@ test('lookups take two round trips, and a silent device one more for each wave',
   expect(roundTripsOf(takeLookups())).toBe(2);
 });
 
+test('objects with the same series are asked only once which series they have', async () => {
+  const asked = async (sql: string) => {
+    await member.restart();
+    const rows = await member.sql(sql);
+    return { rows, objects: new Set(takeLookups().map(({ path }) => path)).size };
+  };
+  const newestRow = `SELECT step FROM lab.hosts WHERE device = '${SILENT_DEVICE}' ORDER BY time DESC LIMIT 1`;
+  expect(await asked(newestRow)).toEqual({ rows: [['9']], objects: 2 });
+  expect(await asked("SELECT count(DISTINCT device) FROM lab.hosts WHERE dc = 'dc1'")).toEqual({
+    rows: [['17']],
+    objects: 2,
+  });
+  expect(await asked('SELECT count(DISTINCT device) FROM lab.hosts')).toEqual({
+    rows: [['100']],
+    objects: 2,
+  });
+});
+
 test('scans fetch their summaries or columns once, also across a restart', async () => {
   for (const [sql, share] of [
     [AVERAGES, 0.2],

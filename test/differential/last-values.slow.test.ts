@@ -233,6 +233,50 @@ test.each([2, 12])('the work is the same with %i sealed tiles', async (tiles) =>
   expect(await table.explain(LAST)).toContain('last-value cache; 2 hot series, 2 rows');
 });
 
+test('of the objects that have the same series, only the latest is read', async () => {
+  const table = await new Table('steady').create();
+  const hosts = Array.from({ length: 100 }, (_, host) => `h${host}`);
+  for (let tile = 0; tile < 6; tile++) {
+    await table.write(history(tile === 0 ? [...hosts, 'silent'] : hosts, tile * 1000, 3));
+    await table.seal();
+  }
+  const uncached = '/*+ NO_FAST_PATHS(last_value_cache, object_cache) */';
+  const dropDown =
+    "SELECT DISTINCT host FROM $t WHERE host LIKE '%1%' OR host = 'silent' ORDER BY 1";
+  const before = LAST.replace('GROUP', `WHERE time < ${at(5001)} GROUP`);
+  const compare = async (step: string): Promise<void> => {
+    for (const sql of [
+      LAST,
+      dropDown,
+      before,
+      `SELECT * FROM (${RANKED}) WHERE n = 1 ORDER BY 1`,
+    ]) {
+      const expected = await table.rows(`/*+ NO_FAST_PATHS */ ${sql}`);
+      for (const executor of ['default', 'thread', 'cold', 'remote'] as const)
+        expect(await table.rows(sql, executor), `${step}, ${executor}: ${sql}`).toEqual(expected);
+      await database.settle();
+    }
+  };
+  const objectsRead = async (sql: string) =>
+    Number(/(\d+) of \d+ objects/.exec(await table.explain(`${uncached} ${sql}`))?.[1]);
+
+  await compare('steady');
+  expect(await Promise.all([LAST, dropDown, before].map(objectsRead))).toEqual([2, 2, 3]);
+  await table.explainWarm(LAST);
+  const searches = vi.spyOn(TileIndex.prototype, 'within');
+  expect(await table.rows(LAST)).toHaveLength(101);
+  expect(searches).not.toHaveBeenCalled();
+
+  await table.execute(`DELETE FROM $t WHERE host = 'h1' AND time >= ${at(4000)}`);
+  await compare('a deletion list');
+  await database.compact(table.name);
+  await compare('rewritten objects');
+  await table.write([['h10', 3001, { x: -1 }]], 2);
+  await compare('an upsert of an older row');
+  await table.execute(`DELETE FROM $t WHERE time >= ${at(3000)}`);
+  await compare('no later objects');
+});
+
 test('the cache stays within its size, and frees the rows of a deleted table', async () => {
   const table = await new Table('freed').create();
   const cache = database.lastValueCache('default');

@@ -2,13 +2,14 @@
  * Adds the series index (index-format.ts) to a newly written object. It reads one column at a time,
  * and needs four bytes for each series and key column.
  */
+import { createHash, type Hash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
 import { assertDefined } from '../../base/assert.ts';
 import { floorMs } from '../../base/ms-ranges.ts';
 import { readPageHeader } from '../../codecs/parquet/api.ts';
 import { viewOf } from '../../engine/api.ts';
 import type { Disk } from '../../host/disk.ts';
-import type { CheckedRange } from '../../tiles/api.ts';
+import type { CheckedRange, TileObject } from '../../tiles/api.ts';
 import { insertBeforeFooter } from '../before-footer.ts';
 import { type ColumnContent, type KeyColumn, objectColumn } from '../object-layout.ts';
 import type { ObjectReader } from '../object-reader.ts';
@@ -29,6 +30,8 @@ import { encodeLists } from './integer-lists.ts';
 
 /** A term block ends when its characters and postings reach this number. */
 const TERM_BLOCK_SIZE = 12_000;
+/** Queries trust that equal digests mean equal series, so clients must not find a collision. */
+const DIGEST_BYTES = 18;
 
 export interface IndexedObject {
   readonly path: string;
@@ -41,12 +44,13 @@ export interface IndexedObject {
 
 type AddBlock = (block: Parameters<typeof packBlock>[0]) => CheckedRange;
 
-/** Resolves with the location of the index's directory. It must precede addTail(). */
+/** Resolves with what the tile index records of the series index. It must precede addTail(). */
 export async function addSeriesIndex(
   disk: Disk,
   file: ObjectReader,
   object: IndexedObject,
-): Promise<CheckedRange> {
+): Promise<Required<Pick<TileObject, 'index' | 'seriesDigest'>>> {
+  const digest = createHash('sha256');
   let directory: CheckedRange | undefined;
   await insertBeforeFooter(disk, object.path, async (offset) => {
     const blocks: Uint8Array[] = [];
@@ -57,16 +61,19 @@ export async function addSeriesIndex(
       end += bytes.length;
       return [end - bytes.length, bytes.length, crc32(bytes)];
     };
-    directory = add(await directoryOf(file, object, add));
+    directory = add(await directoryOf(file, object, { add, digest }));
     return Buffer.concat(blocks);
   });
-  return assertDefined(directory, 'the directory of an index');
+  return {
+    index: assertDefined(directory, 'the directory of an index'),
+    seriesDigest: digest.digest().toString('base64url', 0, DIGEST_BYTES),
+  };
 }
 
 async function directoryOf(
   file: ObjectReader,
   { keys, measures, starts }: IndexedObject,
-  add: AddBlock,
+  { add, digest }: { readonly add: AddBlock; readonly digest: Hash },
 ): Promise<IndexDirectory> {
   const series = starts.length - 1;
   const indexed: IndexedKey[] = [];
@@ -76,6 +83,7 @@ async function directoryOf(
     const { fieldId } = objectColumn(key);
     indexed.push({ fieldId, hasNulls: column.codes.includes(-1), blocks: termBlocks(column, add) });
     codes.push(column.codes);
+    digest.update(JSON.stringify([fieldId, series, column.terms])).update(column.codes);
   }
   const seriesBlocks: CheckedRange[] = [];
   for (let from = 0; from < series; from += SERIES_PER_BLOCK) {

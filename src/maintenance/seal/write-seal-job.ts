@@ -316,7 +316,7 @@ class SealRun {
       const largeColumns = largeColumnsOf(file, layout, starts.length - 1);
       const written = { contents: statistics, starts, keys: this.#keys, slot, objectRowsMax };
       const series = await describeSeries(file, written);
-      const index = needsIndex(file, written, series)
+      const indexed = needsIndex(file, written, series)
         ? await addSeriesIndex(nodeDisk, file, {
             path,
             starts,
@@ -329,7 +329,7 @@ class SealRun {
       const contents = {
         ...statistics,
         ...(series && { series }),
-        ...(index && { index }),
+        ...indexed,
         ...(largeColumns.length > 0 && { largeColumns }),
       };
       const sink =

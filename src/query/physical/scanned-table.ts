@@ -9,7 +9,9 @@ import {
   type CachedObject,
   type Filter,
   isDivisible,
+  isOfSeriesOnly,
   type KernelColumn,
+  keysOnly,
   mapColumns,
   mapFilter,
   NO_FILTER,
@@ -71,6 +73,13 @@ export class ScannedTable {
   get needsLastRowsOnly(): boolean {
     const { kernel } = this;
     return kernel ? needsLastRowsOnly(kernel, this.request) : this.plan.lastRows === true;
+  }
+
+  /** Like needsLastRowsOnly, but also true if any one row of each series would do. */
+  get lastRowsSuffice(): boolean {
+    const { kernel } = this;
+    if (kernel && keysOnly(kernel) && isOfSeriesOnly(kernel)) return true;
+    return this.needsLastRowsOnly;
   }
 
   /** The kernel, if other members may run it on their rows. */

@@ -12,6 +12,7 @@ import type { CachedObject, TimeSpan } from '../../operators/api.ts';
 import {
   generationsOf,
   type IndexEntries,
+  supersededBy,
   type Tile,
   type TileIndex,
   type TileObject,
@@ -25,7 +26,8 @@ const OBJECT_BYTES = 128;
 interface Comparison {
   /** False if a cached row may be from an object that the table no longer has. */
   readonly isValid: boolean;
-  /** The newest time in the objects that the entry does not cover; undefined if there are none. */
+  readonly supersedes: LastValues['supersedes'];
+  /** The newest time in the objects that it neither covers nor supersedes, if there are any. */
   readonly uncoveredTimeMax: bigint | undefined;
   readonly hotTiles: readonly Tile[];
 }
@@ -76,10 +78,11 @@ export class LastValueEntry {
     if (tree === undefined || maxTime === undefined || maxTime >= untilTime) return undefined;
     const comparison = this.#comparisons.get(tree) ?? this.#compare(index.entries(this.#table));
     this.#comparisons.set(tree, comparison);
-    const { isValid, uncoveredTimeMax, hotTiles } = comparison;
+    const { isValid, supersedes, uncoveredTimeMax, hotTiles } = comparison;
     if (!isValid) return undefined;
     const isComplete = uncoveredTimeMax === undefined || uncoveredTimeMax < fromTime;
-    return { tile: this.tile, covers: this.covers, tiles: isComplete ? hotTiles : undefined };
+    const { tile, covers } = this;
+    return { tile, covers, supersedes, tiles: isComplete ? hotTiles : undefined };
   }
 
   /** Returns the time ranges of the other covered objects, if cached rows may be from them. */
@@ -94,12 +97,15 @@ export class LastValueEntry {
 
   #compare({ tiles, manifests }: IndexEntries): Comparison {
     const objects = tiles.flatMap((tile) => tile.objects);
+    const covered = objects.filter(this.covers);
+    const supersedes = supersededBy(covered);
     const times = objects.flatMap((object): bigint[] =>
-      this.covers(object) ? [] : [object.maxTime],
+      this.covers(object) || supersedes(object) ? [] : [object.maxTime],
     );
     for (const { totals } of manifests) if (totals.times) times.push(totals.times.newest);
     return {
-      isValid: this.spansWithout(objects.filter(this.covers)).length === 0,
+      isValid: this.spansWithout(covered).length === 0,
+      supersedes,
       uncoveredTimeMax: times.length === 0 ? undefined : times.reduce(larger),
       hotTiles: tiles.filter((tile) => generationsOf(tile).length > 0),
     };

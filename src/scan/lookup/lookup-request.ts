@@ -17,6 +17,8 @@ export interface LookupRequest {
   readonly perSeries?: { readonly count: number; readonly isNewestFirst: boolean } | undefined;
   /** Whether even of those only the nearest `perSeries.count` of all series are needed. */
   readonly isTopN?: boolean | undefined;
+  /** As in SourcesDeps. The objects that the snapshot then leaves out are not looked up. */
+  readonly lastRowsSuffice?: boolean | undefined;
   /** Present if a kernel reads the scan. */
   readonly kernel?: ScanKernel | undefined;
 }

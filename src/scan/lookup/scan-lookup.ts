@@ -37,7 +37,7 @@ import {
   type ScanKernel,
   type Thresholds,
 } from '../../operators/api.ts';
-import type { TileObject } from '../../tiles/api.ts';
+import { type TileObject, withDistinctSeries } from '../../tiles/api.ts';
 import { encodeGroups } from '../kernel/groups/encoded-groups.ts';
 import { groupsOfTerms } from './distinct-terms.ts';
 import { type FoundSeries, SeriesFinder } from './find-series.ts';
@@ -68,6 +68,8 @@ export class ScanLookup {
   readonly #finder: SeriesFinder;
   readonly #nearest: NearestFirst;
   readonly #rows = new Map<TileObject, SharedTile | undefined>();
+  /** The digests of objects that have no requested series. */
+  readonly #lacking = new Set<string | undefined>();
   readonly #used = { candidates: 0, series: 0, cells: 0, pageBytes: 0, bytesRead: 0 };
 
   constructor(deps: LookupDeps, request: LookupRequest, requester: Requester) {
@@ -109,7 +111,8 @@ export class ScanLookup {
     const key = keyColumnOf(column);
     const texts = new Set<string>();
     let hasNulls = false;
-    const done = await this.#withIndexes(objects, async (index) => {
+    const asked = withDistinctSeries(objects);
+    const done = await this.#withIndexes(asked, async (index) => {
       hasNulls ||= index.hasNulls(key);
       for await (const terms of index.terms(key)) {
         if (texts.size > LOOKUP_TERMS_MAX) return undefined;
@@ -120,14 +123,16 @@ export class ScanLookup {
     });
     const found = { rows: this.#rows, series: 0, traffic: this.#requester.traffic };
     const { bytesRead } = this.#used;
-    if (done.size < objects.length) return { ...found, bytesRead };
+    if (done.size < asked.length) return { ...found, bytesRead };
     const encoded = encodeGroups(groupsOfTerms(kernel, [...texts], hasNulls));
     return { ...found, bytesRead, groups: { encoded, objects } };
   }
 
   /** Resolves with false if the budget does not suffice. */
   async #readWave(wave: readonly TileObject[]): Promise<boolean> {
-    const needed = wave.filter((object) => this.#nearest.needsObject(object));
+    const needed = wave.filter(
+      (object) => !this.#lacking.has(object.seriesDigest) && this.#nearest.needsObject(object),
+    );
     const candidates = await this.#withIndexes(needed, (index, object) =>
       this.#candidates(index, object),
     );
@@ -169,6 +174,7 @@ export class ScanLookup {
     const countMax = Math.max(index.size * share, object.rows <= extractedRowsMax ? FEW_SERIES : 1);
     const candidates = await this.#finder.candidates(index, countMax);
     this.#used.candidates += candidates?.length ?? 0;
+    if (candidates?.length === 0 && object.seriesDigest) this.#lacking.add(object.seriesDigest);
     await this.#pacer.after(SERIES_WORK);
     return candidates;
   }

@@ -13,7 +13,13 @@ import type { CatalogState, TableEntry } from '../../catalog/api.ts';
 import type { MagneticStore } from '../../magnetic/api.ts';
 import { Requester } from '../../magnetic/api.ts';
 import { columnsIn, needsLastRowsOnly } from '../../operators/api.ts';
-import { canHold, type TileIndex, type TileObject, UNSPLIT } from '../../tiles/api.ts';
+import {
+  canHold,
+  supersededBy,
+  type TileIndex,
+  type TileObject,
+  UNSPLIT,
+} from '../../tiles/api.ts';
 import type { LastValueCache } from '../cache/last-value-cache.ts';
 import type { ObjectCache } from '../cache/object-cache.ts';
 import { prunedEntries, prunedTiles } from '../select/tile-sources.ts';
@@ -96,13 +102,15 @@ export class SeriesLookups {
 
   #indexedObjects(
     index: TileIndex,
-    { table, rows }: LookupRequest,
+    { table, rows, lastRowsSuffice }: LookupRequest,
     isSuitable: (object: TileObject) => boolean,
   ): readonly TileObject[] {
     const { magnetic } = this.#options;
-    const { tiles } = prunedTiles(index, table, rows);
-    const indexed = tiles.flatMap(({ objects }) =>
-      objects.filter((one) => one.index && !one.base && canHold(one, rows) && isSuitable(one)),
+    const all = prunedTiles(index, table, rows).tiles.flatMap(({ objects }) => objects);
+    const isSuperseded = supersededBy(lastRowsSuffice ? all : [], rows.untilTime);
+    const indexed = all.filter(
+      (one) =>
+        one.index && !one.base && !isSuperseded(one) && canHold(one, rows) && isSuitable(one),
     );
     // Local objects with few series are read faster by the query workers and their caches.
     const isFleet = indexed.some((object) => this.hasManySeries(object));

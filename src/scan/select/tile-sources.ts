@@ -16,7 +16,7 @@
  * If a scan needs only the last row of each series, one tile of the last-value cache may replace
  * objects of many tiles. It is then deduplicated together with all tiles whose hot rows overlap one
  * of these objects. That is exact: every source that has a version of the newest row of a series
- * has it as its own last row.
+ * has it as its own last row. An object is left out if a later one has the same series.
  */
 
 import { larger, smaller } from '../../base/arithmetic.ts';
@@ -34,6 +34,7 @@ import {
   overlap,
   type SpaceRange,
   spaceRangesOf,
+  supersededBy,
   type Tile,
   type TileIndex,
   type TileObject,
@@ -68,6 +69,8 @@ export interface LastValues {
   readonly tile: Pick<RemoteTile, 'snapshot'>;
   /** Whether the rows replace this object. */
   readonly covers: (object: TileObject) => boolean;
+  /** Whether they are later than all rows of this object, for each of its series. */
+  readonly supersedes: (object: TileObject) => boolean;
   /** Present if no other object has requested rows: the tiles that have generations. */
   readonly tiles: readonly Tile[] | undefined;
 }
@@ -88,6 +91,8 @@ export interface SourcesDeps {
   readonly mayOverlap?: ((generation: GenerationId, object: TileObject) => boolean) | undefined;
   /** Present if the scan needs only the last requested row of each series. */
   readonly lastRows?: { readonly cached: LastValues | undefined } | undefined;
+  /** Whether it needs at most those rows, or only the keys of series. */
+  readonly lastRowsSuffice?: boolean | undefined;
 }
 
 /**
@@ -109,10 +114,18 @@ export function tileSources(
   const [lastValues] = cached ? inMemory(taken(cached.tile.snapshot(request))) : [];
   /** The sources that are deduplicated together with the last values. */
   const joint: SourceLists = { hot: [], objects: [] };
-  for (const tile of tiles) {
+  const visible = deps.visible ? tiles.map(deps.visible) : tiles;
+  const isSuperseded = deps.lastRowsSuffice
+    ? supersededBy(
+        visible.flatMap(({ objects }) => objects),
+        request.untilTime,
+      )
+    : undefined;
+  for (const [at, tile] of tiles.entries()) {
     const sources: Source[] = [];
-    for (const object of (deps.visible?.(tile) ?? tile).objects) {
-      if (cached?.covers(object) || !canHold(object, request)) continue;
+    for (const object of visible[at]!.objects) {
+      if (cached?.covers(object) || cached?.supersedes(object) || isSuperseded?.(object)) continue;
+      if (!canHold(object, request)) continue;
       if (deps.lookedUp?.has(object)) {
         const found = deps.lookedUp.get(object)?.snapshot(request);
         const [source] = found ? inMemory(taken({ ...found, isLookedUp: true as const })) : [];

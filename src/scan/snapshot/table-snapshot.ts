@@ -167,10 +167,13 @@ export class TableSnapshot {
   /** Takes the sources of a scan, grouped by whether they need deduplication. */
   sources(
     scan: ScanOfTable,
-    options: Pick<SourcesDeps, 'cachedObjectOf' | 'lookedUp' | 'mayOverlap' | 'lastRows'>,
+    options: Pick<
+      SourcesDeps,
+      'cachedObjectOf' | 'lookedUp' | 'mayOverlap' | 'lastRows' | 'lastRowsSuffice'
+    >,
   ): TileSources {
     const { scanId, table, request } = scan;
-    const { cachedObjectOf, lookedUp, mayOverlap, lastRows } = options;
+    const { cachedObjectOf, lookedUp, mayOverlap, lastRows, lastRowsSuffice } = options;
     const perSeries = lastRows === undefined ? 'all' : 'last';
     const deps: SourcesDeps = {
       tiles: this.tiles,
@@ -180,6 +183,7 @@ export class TableSnapshot {
       cachedObjectOf,
       lookedUp,
       lastRows,
+      lastRowsSuffice,
       // The overlap check knows only the local rows of a generation.
       mayOverlap:
         mayOverlap &&

@@ -1,6 +1,6 @@
 /** Derives from a planned statement what its scans can look up in series indexes, and runs that. */
 import type { RowBounds } from '../../../base/types.ts';
-import { isOfSeriesOnly, keysOnly, type ScanKernel } from '../../../operators/api.ts';
+import { isOfSeriesOnly, type ScanKernel } from '../../../operators/api.ts';
 import {
   dropLookups,
   type LookupRequest,
@@ -20,8 +20,9 @@ const LAST_ROW = { count: 1, isNewestFirst: true };
 function lookupRequestOf(scanned: ScannedTable, planned: PlannedQuery): LookupRequest {
   const { table, request: rows, measures, plan } = scanned;
   const { seriesFilters, lastRows } = plan;
-  if (seriesFilters)
-    return { table, rows, measures, seriesFilters, perSeries: lastRows && LAST_ROW };
+  const lastRowsSuffice = planned.fastPaths.allows('last_rows') && scanned.lastRowsSuffice;
+  const common = { table, rows, measures, lastRowsSuffice };
+  if (seriesFilters) return { ...common, seriesFilters, perSeries: lastRows && LAST_ROW };
   const { direct, directRows } = planned.plan;
   // These filters are complete, so the conditions need not be read again.
   const known = directRows?.filters ?? (direct && plan.kernel?.kernel);
@@ -29,12 +30,7 @@ function lookupRequestOf(scanned: ScannedTable, planned: PlannedQuery): LookupRe
     ? { seriesFilters: known.seriesFilters, isComplete: isOfSeriesOnly(known) }
     : plan.input && seriesFiltersOf(plan.input, planned);
   const filters = { time: {}, rowFilters: [], seriesFilters: read?.seriesFilters ?? [] };
-  const request = {
-    table,
-    rows,
-    measures,
-    seriesFilters: scanned.filtersOf(filters).seriesFilters,
-  };
+  const request = { ...common, seriesFilters: scanned.filtersOf(filters).seriesFilters };
   const { kernel } = scanned;
   if (kernel === undefined) {
     const { top } = plan;
@@ -45,8 +41,7 @@ function lookupRequestOf(scanned: ScannedTable, planned: PlannedQuery): LookupRe
       isTopN: true,
     };
   }
-  const needsLastRow = scanned.needsLastRowsOnly || (keysOnly(kernel) && isOfSeriesOnly(kernel));
-  if (!(needsLastRow && planned.fastPaths.allows('last_rows'))) return { ...request, kernel };
+  if (!lastRowsSuffice) return { ...request, kernel };
   const isTopN = scanned.needsLastRowsOnly && hasOneGroup(kernel, rows);
   return {
     ...request,

@@ -58,6 +58,7 @@ interface RequestedScan extends Pick<ScannedTable, 'table' | 'request' | 'measur
   readonly scanId: number;
   readonly seesUncommitted?: boolean;
   readonly needsLastRowsOnly: boolean;
+  readonly lastRowsSuffice?: boolean;
   readonly lookedUp?: Lookups['rows'] | undefined;
 }
 
@@ -69,7 +70,7 @@ export function takeSources(
   recordUse: (path: FastPath) => void,
 ): Omit<OpenScan, 'scanned'> {
   const { objectCache, magnetic, overlapFinder } = deps;
-  const { table, request, measures, lookedUp } = scan;
+  const { table, request, measures, lookedUp, lastRowsSuffice = scan.needsLastRowsOnly } = scan;
   const cachedObjectOf = (object: TileObject) =>
     objectCache?.find({ path: magnetic.path(object.key), columns: columnsIn(object, measures) });
   const mayOverlap =
@@ -83,7 +84,8 @@ export function takeSources(
   const lastRows = scan.needsLastRowsOnly
     ? { cached: lastValueCache?.find(snapshot.tiles, table.id, request, measures) }
     : undefined;
-  const sources = snapshot.sources(scan, { cachedObjectOf, lookedUp, mayOverlap, lastRows });
+  const options = { cachedObjectOf, lookedUp, mayOverlap, lastRows, lastRowsSuffice };
+  const sources = snapshot.sources(scan, options);
   if (hotOf(sources).some(({ object }) => object)) recordUse('object_cache');
   if (lastRows === undefined) return { sources };
   recordUse('last_rows');
@@ -117,12 +119,13 @@ export function openScan(
 ): OpenScan {
   const { plan, table, request, measures, seesUncommitted } = scanned;
   const needsLastRowsOnly = fastPaths.allows('last_rows') && scanned.needsLastRowsOnly;
+  const lastRowsSuffice = fastPaths.allows('last_rows') && scanned.lastRowsSuffice;
   const relied = found?.groups?.objects ?? found?.nearer;
   const lookups = relied === undefined || snapshot.hasAll(scanned, relied) ? found : undefined;
   const lookedUp = lookups?.rows;
   if (lookedUp?.size) fastPaths.recordUse('series_index');
   const read = { scanId: plan.scan, table, request, seesUncommitted };
-  const scan = { ...read, measures, needsLastRowsOnly, lookedUp };
+  const scan = { ...read, measures, needsLastRowsOnly, lastRowsSuffice, lookedUp };
   const recordUse = (path: FastPath): void => fastPaths.recordUse(path);
   const { sources, isReplaced } = takeSources(scan, deps, snapshot, recordUse);
   return { scanned, sources, isReplaced, lookups };
