@@ -41,6 +41,7 @@ const SQL = {
   moveRows: recipe('change-rows', 'SET host'),
   dropMeasure: recipe('alter-tables', 'DROP MEASURE'),
   create: recipe('create-and-insert', 'CREATE SCHEMA'),
+  upsert: recipe('create-and-insert', 'ON CONFLICT'),
   retention: recipe('retention', 'SET PROPERTIES'),
   undoDelete: recipe('change-rows', 'SHOW MUTATIONS'),
   undoImport: recipe('change-rows', 'UNDO IMPORT'),
@@ -170,6 +171,14 @@ test('create-and-insert.md creates, fills and alters a table', async () => {
   expect(await rows('SELECT host, celsius, humidity FROM plant.sensors ORDER BY 1')).toEqual([
     ['a', '21.5', null],
     ['b', '19.0', null],
+  ]);
+});
+
+test('create-and-insert.md upserts rows', async () => {
+  for (const sql of ['CREATE SCHEMA plant', ...statementsOf(SQL.upsert)]) await rows(sql);
+  expect(await rows('SELECT part, amount FROM plant.stock ORDER BY 1')).toEqual([
+    ['pump', '2'],
+    ['valve', '7'],
   ]);
 });
 
@@ -309,14 +318,17 @@ describe('change-rows.md', () => {
     expect(await rows(undo.replace("'ID'", `'${id}'`))).toEqual([['1']]);
   });
 
-  test.each(['UNDO IMPORT', 'ts_replaced_by'])('%s undoes an import', async (text) => {
+  test.each([
+    ['UNDO IMPORT', SQL.undoImport],
+    ['ts_replaced_by', codeBlockWith('docs/reference/statements.md', 'ts_replaced_by')],
+  ])('%s undoes an import', async (_, statements) => {
     const header = 'time,host,pressure';
     importCsv([header, '2026-03-01 08:00:00,a,1.5'], '--create');
     const second = [header, '2026-03-01 08:00:00,a,2.5', '2026-03-01 09:00:00,a,3.5'];
     const id = /--undo (\w+)/.exec(importCsv(second, '--replace'))?.[1] ?? '';
     const pressures = () => rows('SELECT pressure FROM plant.sensors ORDER BY time');
     expect(await pressures()).toEqual([['2.5'], ['3.5']]);
-    const block = recipe('change-rows', text).replaceAll("'ID'", `'${id}'`);
+    const block = statements.replaceAll("'ID'", `'${id}'`);
     for (const sql of statementsOf(block)) await rows(sql);
     expect(await pressures()).toEqual([['1.5']]);
   });
