@@ -1,6 +1,6 @@
 /**
- * `npm run reference`: regenerates docs/reference/ from the tables in the sources. A unit test
- * (test/tidy/reference.test.ts) fails if the committed pages are out of date.
+ * `npm run reference`: writes the generated pages of docs/reference/ from the tables in the sources.
+ * A unit test (test/tidy/reference.test.ts) fails if the committed pages are out of date.
  */
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -35,7 +35,6 @@ const pages = await referencePages({
   readSource: (module) => readFileSync(join(root, 'src', `${module}.ts`), 'utf8'),
 });
 const folder = join(root, 'docs', 'reference');
-rmSync(folder, { recursive: true, force: true });
 for (const [path, text] of pages) {
   const file = join(folder, path);
   mkdirSync(dirname(file), { recursive: true });

@@ -90,6 +90,7 @@ export const METRIC_MODULES = [
       m.memoryBudgetMetrics(registry, { limitBytes: 0, pressure: 'normal', usage: () => ({}) });
       m.clusterMetrics(registry, () => ({}));
       m.compatibilityGauge(registry);
+      m.tableMetrics(registry, {});
     },
   },
   {

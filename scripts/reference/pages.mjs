@@ -1,5 +1,5 @@
 /**
- * Generates all pages of docs/reference/ from the tables that the server itself uses. Modules are
+ * Builds the generated pages of docs/reference/ from the tables that the server itself uses. Modules are
  * loaded through injected functions, so that the script can use the compiled modules and the test
  * can use the sources.
  */
@@ -10,7 +10,6 @@ import { fastPathsPage } from './fast-paths.mjs';
 import { functionPages } from './functions.mjs';
 import { javascriptFunctionsPage } from './javascript-functions.mjs';
 import { LIMIT_MODULES, limitsPage } from './limits.mjs';
-import { page } from './markdown.mjs';
 import { metricsPage } from './metrics.mjs';
 
 /**
@@ -29,7 +28,6 @@ export async function referencePages({ load, readSource }) {
   const { valueText } = await load('cli/help');
   const limits = await Promise.all(LIMIT_MODULES.map(load));
   return new Map([
-    ['README.md', indexPage()],
     ['cli.md', commandsPage(createProgram(), valueText)],
     ['configuration.md', configurationPage(groupedOptions(), environmentName, FLAG_ALIASES)],
     ['errors.md', errorsPage(SERVICE_ERRORS)],
@@ -42,26 +40,4 @@ export async function referencePages({ load, readSource }) {
       javascriptFunctionsPage(documentedFunctions(), instantiate, NATIVE_STRING_FUNCTIONS),
     ],
   ]);
-}
-
-function indexPage() {
-  return page({
-    title: 'Reference',
-    source: 'the tables in src/',
-    blocks: [
-      [
-        '* [SQL syntax](../guides/sql-syntax.md): `SELECT` and the other statements',
-        '* [SQL functions](sql/README.md)',
-        '* [Functions that run in JavaScript](sql/javascript.md)',
-        '* [Fast paths](fast-paths.md)',
-        '* [Command-line interface](cli.md)',
-        '* [Configuration](configuration.md)',
-        '* [Metrics](metrics.md)',
-        '* [Errors](errors.md)',
-        '* [Limits](limits.md)',
-      ].join('\n'),
-      '[COMPATIBILITY.md](../../COMPATIBILITY.md) lists the supported API operations and the ' +
-        'differences from Amazon Timestream.',
-    ],
-  });
 }

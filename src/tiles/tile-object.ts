@@ -44,8 +44,8 @@ export interface TileObject {
   /** Where the directory of the object's series index is. Absent if it has no index. */
   readonly index?: CheckedRange;
   /**
-   * A hash of the keys of all its series (same-series.ts). Absent if it has no index, or was written
-   * before version 0.6.0.
+   * A hash of the keys of all its series (same-series.ts). Absent if it has no index, or was
+   * written before version 0.6.0.
    */
   readonly seriesDigest?: string;
   /** Absent if it was written before version 0.6.0. It can then be verified only as a whole. */

@@ -1,6 +1,6 @@
 /** Limits of backups, and the intervals at which they work. */
 
-// --- archiving ---
+// --- archiving for backups ---
 
 /**
  * Interval at which new WAL entries are archived. Including the upload, the backup lags by less
@@ -62,7 +62,7 @@ export const BACKUP_ENVELOPE_BYTES_MAX = 1024;
  */
 export const BACKUP_KEY_COST_MAX = 2 ** 18;
 
-// --- expiry ---
+// --- expiry of backups ---
 
 /**
  * Time for which a file of a backup stays after it was found to be unneeded. It is a little less
@@ -83,7 +83,7 @@ export const BACKUP_STAGING_MS_MAX = 3_600_000;
  */
 export const BACKUP_CLOCK_TOLERANCE_MS = 120_000;
 
-// --- verification ---
+// --- verification of backups ---
 
 /** Pause between two checks that the newest restore point has its files: an hour for 100,000 objects. */
 export const BACKUP_CHECK_MS_PER_OBJECT = 36;
@@ -94,7 +94,7 @@ export const BACKUP_VERIFIED_OBJECTS = 8;
 /** Number of WAL segments in that sample. */
 export const BACKUP_VERIFIED_SEGMENTS = 100;
 
-// --- files in buckets ---
+// --- backups of files in buckets ---
 
 /** Interval at which the users' buckets are scanned for changed files. */
 export const BACKUP_FILES_MS = 30_000;
@@ -103,7 +103,7 @@ export const BACKUP_FILES_PAUSE_FACTOR = 100;
 /** Number of files in users' buckets that a backup copies. Each change stores a full listing. @public */
 export const BACKUP_FILES_MAX = 100_000;
 
-// --- clusters ---
+// --- backups of clusters ---
 
 /**
  * Interval at which a cluster records a restore point, if anything has been written. Each takes one

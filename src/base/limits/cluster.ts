@@ -9,9 +9,8 @@ export const SHARDS_MAX = 64;
 /** Interval between the heartbeats of a member. */
 export const MEMBER_HEARTBEAT_MS = 100;
 /**
- * Heartbeat timeout, after which other members take over a member's shards. Writes therefore stall
- * for less than a second when a zone is lost. A member that was merely busy loses its shards, but
- * no data.
+ * Heartbeat timeout, after which other members take over a member's shards. A member that was
+ * merely busy loses its shards, but no data.
  */
 export const MEMBER_SILENCE_MS = 600;
 /** Interval at which a member checks whether a shard needs an owner. */

@@ -95,7 +95,7 @@ export function equal(a: string, b: string, type: SqlType): string {
 
 function equalDoubles(a: string, b: string): string {
   const literal = writtenNumber(a) ?? writtenNumber(b);
-  // Stored objects contain no negative zeros, so any other literal can be looked up directly.
+  // A Bloom filter has no negative zeros, because a column with one is stored without a filter.
   if (literal !== undefined && !Object.is(Number(literal), -0)) return `(${a} = ${b})`;
   const [x, y] = [withUnsignedZero(a), withUnsignedZero(b)];
   if (literal !== undefined) return `(${x} = ${y})`;
