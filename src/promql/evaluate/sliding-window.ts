@@ -94,9 +94,10 @@ export class SlidingWindow implements Window {
     for (; step < steps && work < WORK_PER_TURN; step++) {
       const endMs = startMs + step * stepMs;
       work += 1 - from;
-      for (; until < count && times[until]! <= endMs; until++)
-        if (until > 0 && values[until]! < values[until - 1]!) this.lastDrop = until;
-      while (from < until && times[from]! <= endMs - rangeMs) from++;
+      const next = firstAfter(times, until, count, endMs);
+      this.lastDrop = lastDropIn(values, until, next) || this.lastDrop;
+      until = next;
+      from = firstAfter(times, from, until, endMs - rangeMs);
       work += until;
       this.from = from;
       this.until = until;
@@ -133,4 +134,26 @@ export class SlidingWindow implements Window {
     else if (cutsEnd) this.until++;
     return this.#compute(compute, step);
   }
+}
+
+/** Returns the first position in the range with a later time. Its steps double, as it is often near. */
+function firstAfter(times: Float64Array, from: number, until: number, ms: number): number {
+  let at = from;
+  let step = 1;
+  for (; at + step <= until && times[at + step - 1]! <= ms; step *= 2) at += step;
+  for (step >>= 1; step > 0; step >>= 1)
+    if (at + step <= until && times[at + step - 1]! <= ms) at += step;
+  return at;
+}
+
+/** Returns the last position in the range whose value is lower than the one before it, or 0. */
+function lastDropIn(values: Float64Array, from: number, until: number): number {
+  if (from === until) return 0;
+  let later = values[until - 1]!;
+  for (let at = until - 1; at >= from && at > 0; at--) {
+    const earlier = values[at - 1]!;
+    if (later < earlier) return at;
+    later = earlier;
+  }
+  return 0;
 }

@@ -23,6 +23,8 @@ export interface Piece {
 }
 
 export const PIECE_BYTES = 100;
+/** The unused cells that a copied piece may have. */
+const SPARE_CELLS_MAX = 1024;
 
 /** 2^32 nanoseconds are this many milliseconds, and this many more nanoseconds. */
 const LIMB_MS = 4294;
@@ -218,10 +220,14 @@ export class CopiedPiece implements Piece {
   readonly bytes: number;
   readonly #cells: Float64Array;
 
-  constructor({ lanes, times, count }: Samples, from: number) {
+  /** It takes over the memory of `spent` if that fits, because allocating costs more than copying. */
+  constructor({ lanes, times, count }: Samples, from: number, spent?: Piece) {
     this.startMs = times[from]!;
     this.rows = count - from;
-    this.#cells = new Float64Array(lanes.length * this.rows);
+    const cells = lanes.length * this.rows;
+    const spare = spent instanceof CopiedPiece ? spent.#cells : undefined;
+    const fits = spare && cells <= spare.length && spare.length <= cells + SPARE_CELLS_MAX;
+    this.#cells = fits ? spare : new Float64Array(cells);
     this.bytes = 2 * PIECE_BYTES + this.#cells.byteLength;
     for (const [at, lane] of lanes.entries())
       this.#cells.set(lane.subarray(from, count), at * this.rows);

@@ -184,7 +184,7 @@ class SeriesReader {
       series.isBegun = untilMs < Infinity;
     }
     const first = samples.after(series.need.afterMs);
-    if (first < samples.count) this.#keep(series, new CopiedPiece(samples, first));
+    if (first < samples.count) this.#keep(series, new CopiedPiece(samples, first, pieces[0]));
   }
 
   /** Passes on the series that recent objects did not have, and forgets those that have ended. */
