@@ -20,4 +20,5 @@ export { AccountMove } from './move/account-move.ts';
 export { cellService } from './move/cell-service.ts';
 export { startMoveUpkeep } from './move/move-upkeep.ts';
 export { hasOpenWrites } from './move/open-writes.ts';
+export { strandedText, watchOtherCells } from './stranded-accounts.ts';
 export { UserKeys } from './user-keys.ts';

@@ -65,6 +65,8 @@ export interface AccountImage {
 export interface AccountStatus {
   readonly cell: string;
   readonly placement?: Placement | undefined;
+  /** The cell that has its tables, if this one is assigned the account and has nothing of it. */
+  readonly strandedIn?: string | undefined;
   /** The store that has the buckets of users; absent if the data directory has them. */
   readonly store?: string | undefined;
 }
@@ -92,6 +94,8 @@ export interface FileChunk extends Attempt {
 export interface CellApi {
   /** Pairs of a user's access key id and the account. */
   keys(request: object): Promise<readonly (readonly [string, string])[]>;
+  /** The accounts that have tables in the cell, other than a copy that a move has left or begun. */
+  accounts(request: object): Promise<readonly string[]>;
   load(request: object): Promise<CellLoad>;
   status(request: OfAccount): Promise<AccountStatus>;
   /** Resolves with the obstacle instead if the step has to wait. */

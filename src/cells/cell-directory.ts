@@ -7,6 +7,7 @@
  */
 import { assertDefined } from '../base/assert.ts';
 import { type Catalog, isOpenPhase, type Placement } from '../catalog/api.ts';
+import { hasEntries } from './move/decide-placement.ts';
 import { OpenWrites } from './move/open-writes.ts';
 
 export interface Cell {
@@ -50,6 +51,8 @@ export class CellDirectory {
   /** Undefined if this process only directs clients to their cells. */
   readonly localCell: string | undefined;
   readonly openWrites = new OpenWrites();
+  /** The accounts that have tables in each other cell (stranded-accounts.ts). */
+  readonly accountsElsewhere = new Map<string, ReadonlySet<string>>();
   #map: CellMap;
   #catalog: Catalog | undefined;
 
@@ -100,7 +103,20 @@ export class CellDirectory {
 
   /** Whether it also begins new requests of the account, which it does not during a pause. */
   admits(accountId: string): boolean {
-    return this.isHere(accountId) && this.placementOf(accountId)?.phase !== 'paused';
+    if (!this.isHere(accountId) || this.strandedIn(accountId) !== undefined) return false;
+    return this.placementOf(accountId)?.phase !== 'paused';
+  }
+
+  /** Returns the cell that has the tables of an account that is assigned here, and empty here. */
+  strandedIn(accountId: string): string | undefined {
+    const catalog = this.#catalog;
+    for (const [name, accounts] of this.accountsElsewhere) {
+      if (!catalog || !accounts.has(accountId)) continue;
+      if (this.placementOf(accountId) || !this.isHere(accountId)) return undefined;
+      const { account } = catalog.forAccount(accountId).state;
+      return hasEntries(catalog.state, account) ? undefined : name;
+    }
+    return undefined;
   }
 
   #assigned(accountId: string): string {

@@ -1,10 +1,13 @@
 /** Builds a member's part in the moves of accounts between cells. */
 import {
+  type CallCell,
+  type Cell,
   type CellApi,
   type CellDirectory,
   cellService,
   hasOpenWrites,
   startMoveUpkeep,
+  watchOtherCells,
 } from '../cells/api.ts';
 import type { ServerDeps } from './deps.ts';
 import { isFirst, runningMembers } from './rows.ts';
@@ -16,14 +19,17 @@ export interface Moves {
   stop(): Promise<unknown>;
 }
 
+interface MovesOptions {
+  readonly cells: CellDirectory;
+  readonly accountOf: (key: string) => string;
+  readonly callCell: ((cell: Cell) => CallCell) | undefined;
+}
+
 export function startMoves(
   { config, platform, logger }: ServerDeps,
   { objects, cluster }: Storage,
   stores: Stores,
-  {
-    cells,
-    accountOf,
-  }: { readonly cells: CellDirectory; readonly accountOf: (key: string) => string },
+  { cells, accountOf, callCell }: MovesOptions,
 ): Moves {
   const { rows } = stores;
   const { disk, clock, timers } = platform;
@@ -32,6 +38,7 @@ export function startMoves(
     objects,
     cells,
     accountOf,
+    callCell,
     disk,
     clock,
     timers,
@@ -49,6 +56,10 @@ export function startMoves(
     catalogBarrier: async () => await rows.catalogBarrier?.pass(),
     isOurs: () => isFirst(rows.memory),
   };
-  const stops = [startMoveUpkeep(deps), cluster && cells.openWrites.serve(cluster.bus, rows.name)];
+  const stops = [
+    startMoveUpkeep(deps),
+    callCell && watchOtherCells({ cells, callCell, timers }),
+    cluster && cells.openWrites.serve(cluster.bus, rows.name),
+  ];
   return { service: cellService(deps), stop: () => Promise.all(stops.map((stop) => stop?.())) };
 }

@@ -14,6 +14,7 @@ import {
   operateRoutes,
   type ResettableServer,
 } from '../api/admin/api.ts';
+import { KEY_LOOKUP_MS_MAX } from '../base/limits/cells.ts';
 import { ManualClock, systemClock } from '../host/clock.ts';
 import type { Config } from '../host/config/config.ts';
 import type { AccessKey, Credentials } from '../host/credentials.ts';
@@ -23,7 +24,7 @@ import { VERSION } from '../host/version.ts';
 import type { Exchange } from '../http/exchange.ts';
 import type { RecoverySummary } from '../memory/api.ts';
 import { checkClusterBackup, prepareDataDirectory } from './backup-at-start.ts';
-import { newCellForwarder } from './cell-links.ts';
+import { cellClients, newCellForwarder } from './cell-links.ts';
 import { openCells } from './cells.ts';
 import type { ServerDeps } from './deps.ts';
 import {
@@ -77,7 +78,12 @@ export async function startServer(config: Config, logger: Logger): Promise<Runni
     const storage = await openCheckedStorage(context, dataDir);
     const credentials = credentialsOf(config, dataDir);
     const listen = (deps: ListenerDeps) => listenOnHttp(context, deps, credentials);
-    const member = await startMember({ parts: context, storage, credentials, cells, listen });
+    const callCell =
+      config.cell === undefined
+        ? undefined
+        : cellClients(newOutgoing(context), credentials, KEY_LOOKUP_MS_MAX);
+    const options = { parts: context, storage, credentials, cells, callCell, listen };
+    const member = await startMember(options);
     const { listener, keys, recovered, stop } = member;
     const { url, port, certificate } = listener;
     logger.info({ port, rows: recovered.rows }, 'ready');

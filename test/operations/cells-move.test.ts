@@ -19,7 +19,7 @@ import {
   QueryCommand,
 } from '@aws-sdk/client-timestream-query';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
-import { type Account, accountsOf, cellsOf } from '../support/cells.ts';
+import { type Account, accountsOf, cellsOf, changeCells } from '../support/cells.ts';
 import { writeDuring } from '../support/moving-writers.ts';
 import { rowsOf } from '../support/rows.ts';
 import { clientsOf, runCommand, startTessera, type Tessera } from '../support/tessera.ts';
@@ -161,6 +161,26 @@ test('mistakes are refused, and so is a caller without the credentials file', as
   await expect(
     sql('SELECT 1', { ...moves, url: cells.url, accessKeyId: 'TSRAUNKNOWN' }),
   ).rejects.toThrow('token');
+});
+
+test('a cell refuses an account that only the file has moved away from its tables', async () => {
+  await sql('CREATE SCHEMA office', stays);
+  await sql('CREATE TABLE office.rooms AS SELECT now() AS time, 21 AS celsius', stays);
+  const path = `${cells.dataDir}/cells.json`;
+  const assign = (cell: string) =>
+    changeCells(path, (file) => ({ ...file, accounts: { ...file.accounts, [stays.id]: cell } }));
+  const cause = `assigns account ${stays.id} to cell1, but its tables are in cell2`;
+  const write = async () => {
+    const headers = { authorization: `Token ${stays.accessKeyId}:${stays.secretAccessKey}` };
+    const request = { method: 'POST', headers, body: 'rooms celsius=22i' };
+    const response = await fetch(`${cells.url}/api/v2/write?bucket=office`, request);
+    return `${response.status} ${await response.text()}`;
+  };
+  assign('cell1');
+  await expect.poll(write, WAIT).toMatch(new RegExp(`^503 .*${cause}`));
+  expect((await command('move', stays.id, '--to', 'cell1')).stderr).toContain(cause);
+  assign('cell2');
+  await expect.poll(write, WAIT).toBe('204 ');
 });
 
 test('the former cell refuses the account even without its cells file', async () => {

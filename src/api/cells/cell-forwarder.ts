@@ -7,7 +7,13 @@
  */
 import { ServiceError } from '../../base/errors.ts';
 import { CELL_HOPS_MAX, SWITCH_WAIT_MS_MAX } from '../../base/limits/cells.ts';
-import { CELL_PATH, type Cell, type CellDirectory, type UserKeys } from '../../cells/api.ts';
+import {
+  CELL_PATH,
+  type Cell,
+  type CellDirectory,
+  strandedText,
+  type UserKeys,
+} from '../../cells/api.ts';
 import { GENERATED_KEY_PREFIX } from '../../host/credentials.ts';
 import type { Outgoing } from '../../host/outgoing.ts';
 import type { Timers } from '../../host/timers.ts';
@@ -82,6 +88,8 @@ export class CellForwarder {
     const known = accountOf(key);
     const account = known ?? (await userKeys.accountOf(key));
     if (account === undefined) return undefined;
+    const holder = cells.strandedIn(account);
+    if (holder !== undefined) throw unavailable(strandedText(account, holder, cells.localCell!));
     const target = targetOf(request);
     if (known !== undefined && target !== undefined && cells.placementOf(account) === undefined) {
       if (cells.localCell !== undefined || target.endsWith('.DescribeEndpoints')) return undefined;

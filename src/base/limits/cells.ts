@@ -10,6 +10,8 @@ export const CELL_HOPS_MAX = 8;
 export const KEY_LOOKUP_MS_MIN = 250;
 /** Time within which they have to answer. */
 export const KEY_LOOKUP_MS_MAX = 2000;
+/** Interval at which a cell asks the others which accounts have tables there. */
+export const OTHER_CELLS_POLL_MS = 2000;
 
 // --- moves ---
 

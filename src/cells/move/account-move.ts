@@ -16,6 +16,7 @@ import { isArriving, isOpenPhase } from '../../catalog/api.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Timers } from '../../host/timers.ts';
 import { type AccountStatus, type CallCell, CellRefusal, type PlaceRequest } from '../cell-api.ts';
+import { strandedText } from '../stranded-accounts.ts';
 import { AccountCopier, type CopierOptions } from './account-copier.ts';
 
 export interface MoveOptions extends Pick<CopierOptions, 'onCopying'> {
@@ -48,10 +49,12 @@ export class AccountMove {
 
   /** Resolves when the cell serves the account. */
   async moveTo(cell: string): Promise<void> {
-    const { say, timers } = this.#options;
+    const { accountId, say, timers } = this.#options;
     for (let attempts = 1; ; attempts++) {
       try {
         const holder = await this.#findHolder();
+        if (holder.strandedIn !== undefined)
+          throw new CellRefusal(strandedText(accountId, holder.strandedIn, holder.cell));
         if (holder.cell === cell) return;
         await this.#attempt(holder, cell);
       } catch (error) {

@@ -10,6 +10,7 @@ import {
   type CatalogRecord,
   type CatalogState,
   completedBy,
+  isOpenPhase,
   type Phase,
   PLACEMENT_FORMAT,
   type Placement,
@@ -65,12 +66,19 @@ export function cellService(deps: CellServiceDeps): CellApi {
             keys.map(({ id }) => [id, accountId] as const),
           ),
         ),
+    accounts: async () =>
+      catalog.accounts().flatMap(({ accountId, state: { account } }) => {
+        const { phase = 'serving' } = catalog.state.placements.get(account) ?? {};
+        const tables = isOpenPhase(phase) ? tablesOfAccount(catalog.state, account) : [];
+        return tables.some(({ droppedMs }) => droppedMs === undefined) ? accountId : [];
+      }),
     load: async () => ({ ...deps.usage(), accounts: accountLoads(catalog) }),
     async status(request) {
       const account = await current(request);
       return {
         cell: cells.localCell ?? '',
         store,
+        strandedIn: cells.strandedIn(request.accountId),
         placement: catalog.state.placements.get(account),
       };
     },

@@ -71,7 +71,7 @@ function obstacleTo(phase: Phase, state: CatalogState, account: AccountKey): str
   return table && `a statement that writes to ${table.database}.${table.name}`;
 }
 
-function hasEntries(state: CatalogState, account: AccountKey): boolean {
+export function hasEntries(state: CatalogState, account: AccountKey): boolean {
   const { databases, users, scheduledQueries, settings } =
     state.accounts.get(account) ?? EMPTY_ACCOUNT;
   const lists = [settings.views ?? [], settings.policies ?? [], tablesOfAccount(state, account)];

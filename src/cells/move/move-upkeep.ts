@@ -1,13 +1,19 @@
-/** The steps of a move that a cell takes by itself: it ends pauses, and removes what is left over. */
+/**
+ * The steps of a move that a cell takes by itself, so that no account depends on the command: it
+ * ends pauses, completes a switch that the old cell has committed, and removes what is left over.
+ */
 import { type AccountKey, type Placement, tablesOfAccount } from '../../catalog/api.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
 import type { Logger } from '../../host/logger.ts';
 import type { Timers } from '../../host/timers.ts';
+import type { CallCell } from '../cell-api.ts';
+import type { Cell } from '../cell-directory.ts';
 import { AccountFiles } from './account-files.ts';
 import { type CellServiceDeps, place } from './cell-service.ts';
 
 interface UpkeepDeps extends CellServiceDeps {
   readonly timers: Timers;
+  readonly callCell: ((cell: Cell) => CallCell) | undefined;
   readonly logger: Pick<Logger, 'info' | 'warn'>;
   /** Whether this member runs the tasks that a cell needs only once. */
   readonly isOurs: () => boolean;
@@ -16,10 +22,10 @@ interface UpkeepDeps extends CellServiceDeps {
 const INTERVAL_MS = 200;
 const RETRY_MS = 2000;
 
-/** There are two tasks, so that a long removal never prolongs a pause. */
+/** Each step has its own task, so that a long removal never prolongs a pause. */
 export function startMoveUpkeep(deps: UpkeepDeps): () => Promise<unknown> {
   const { catalog, timers, logger, isOurs } = deps;
-  const tasks = [endPause, removeLeftovers].map((step) => {
+  const tasks = [endPause, completeSwitch, removeLeftovers].map((step) => {
     const run = async (): Promise<number> => {
       let pauseMs = INTERVAL_MS;
       for (const [account, placement] of isOurs() ? catalog.state.placements : []) {
@@ -47,6 +53,23 @@ async function endPause(
     { accountId },
     'a move was not completed in time; the account is served here again',
   );
+}
+
+async function completeSwitch(
+  deps: UpkeepDeps,
+  account: AccountKey,
+  { phase, cell, epoch }: Placement,
+): Promise<void> {
+  const { cells, callCell, catalog, logger } = deps;
+  const old = cells.all.get(cell);
+  if (phase !== 'installing' || old === undefined || callCell === undefined) return;
+  const { accountId } = catalog.forAccount(account);
+  const theirs = await callCell(old)('status', { accountId });
+  const { placement } = theirs;
+  if (theirs.cell !== cell || placement?.phase !== 'left') return;
+  if (placement.epoch !== epoch || placement.cell !== cells.localCell) return;
+  await place(deps, { accountId, cell, phase: 'serving', epoch });
+  logger.info({ accountId, from: cell }, 'an account has been switched to this cell');
 }
 
 async function removeLeftovers(

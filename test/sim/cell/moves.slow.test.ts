@@ -5,7 +5,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { AccountMove, type CallCell, CellRefusal, cellClient } from '../../../src/cells/api.ts';
 import { nodeDisk } from '../../../src/host/node-disk.ts';
-import { abortAfter } from '../../../src/host/timers.ts';
+import { abortAfter, type Timers } from '../../../src/host/timers.ts';
 import { InMemoryObjects } from '../../../src/substrate/objects/api.ts';
 import { testScale } from '../../harness/scale.ts';
 import { ACCOUNT } from '../../support/new-catalog.ts';
@@ -37,9 +37,10 @@ async function twoCells() {
     if (level === 'error' || level === 'fatal') errors.push(`${text}: ${Object(what).err}`);
   };
   const ground = await newGround({ seed: testSeed, log, notify: () => {} });
-  const cells = CELLS.map((cell, at) => {
+  const cells: readonly SimCell[] = CELLS.map((cell, at) => {
     const own = {
       cell,
+      callCell: (name: string, { timers }: SimProcess) => clientOf(cells, name, timers).call,
       directory: `${ground.directory}/${cell}`,
       backup: new InMemoryObjects(nodeDisk),
     };
@@ -62,6 +63,19 @@ async function twoCells() {
   };
 }
 
+/** Calls any running member of a cell. */
+function clientOf(cells: readonly SimCell[], name: string, timers: Timers) {
+  const cell = cells.find(({ ground }) => ground.cell === name)!;
+  const zones = ZONES.filter((each) => cell.members.some((member) => member.name === nameOf(each)));
+  const zone = zones[cell.ground.random.integer(zones.length || 1)] ?? ZONES[0];
+  const post = async (url: string, body: Uint8Array, signal: AbortSignal) => {
+    const page = await cell.ground.network.post('client', { url, body, signal });
+    return { status: page.status, body: Buffer.from(page.body) };
+  };
+  const call = cellClient(post, `http://${nameOf(zone)}`, () => abortAfter(timers, 30_000));
+  return { cell, zone, call };
+}
+
 function commandOf(cells: readonly SimCell[], fatalStep?: string): AccountMove {
   const { time, random } = cells[0]!.ground;
   const { clock, timers } = new SimProcess(time);
@@ -70,18 +84,8 @@ function commandOf(cells: readonly SimCell[], fatalStep?: string): AccountMove {
     (name: string): CallCell =>
     async (step, ...request) => {
       if (isDead) throw new CellRefusal('killed');
-      const cell = cells.find(({ ground }) => ground.cell === name)!;
-      const zones = ZONES.filter((each) =>
-        cell.members.some((member) => member.name === nameOf(each)),
-      );
-      const zone = zones[random.integer(zones.length)]!;
-      const post = async (url: string, body: Uint8Array, signal: AbortSignal) => {
-        const page = await cell.ground.network.post('client', { url, body, signal });
-        return { status: page.status, body: Buffer.from(page.body) };
-      };
-      const result = await cellClient(post, `http://${nameOf(zone)}`, () =>
-        abortAfter(timers, 30_000),
-      )(step, ...request);
+      const { cell, zone, call } = clientOf(cells, name, timers);
+      const result = await call(step, ...request);
       if (isDead || (Object(request[0]).phase ?? step) !== fatalStep) return result as never;
       isDead = true;
       cell.kill(zone);
@@ -136,7 +140,8 @@ test(`a crash at any step of a move loses and repeats no row (seed ${testSeed})`
       const moving = async () => {
         await expect(commandOf(cells, step).moveTo(to), step).rejects.toThrow('killed');
         const isCommitted = step === 'left' || step === 'serving';
-        if (!isCommitted) await write(rows++);
+        // No write has to wait for another command, whichever cell has the account by now.
+        await write(rows++);
         if (!isCommitted && random.integer(2) === 0) await commandOf(cells).abandon(to);
         await commandOf(cells).moveTo(to);
         isMoving = false;

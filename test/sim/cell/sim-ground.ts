@@ -3,6 +3,8 @@
  * object store, backup target, and the engine that all members share.
  */
 import './at-once.ts';
+
+import type { CallCell } from '../../../src/cells/api.ts';
 import { type Engine, openEngine } from '../../../src/engine/api.ts';
 import { nodeDisk } from '../../../src/host/node-disk.ts';
 import type { Random } from '../../../src/host/random.ts';
@@ -15,6 +17,7 @@ import { seededRandom } from '../../support/seeded-random.ts';
 import { type BugName, INJECTED_BUGS, type InjectedBug } from './injected-bugs.ts';
 import { SimNats } from './sim-nats.ts';
 import { SimNetwork } from './sim-network.ts';
+import type { SimProcess } from './sim-process.ts';
 import { SimTime } from './sim-time.ts';
 
 export const CELLS = ['one', 'two'] as const;
@@ -32,6 +35,7 @@ export interface CellEars {
 export interface CellGround extends CellEars {
   /** Present if there are two cells. The cells file assigns all accounts to the first. */
   readonly cell?: (typeof CELLS)[number];
+  readonly callCell?: (cell: string, from: SimProcess) => CallCell;
   readonly time: SimTime;
   readonly network: SimNetwork;
   readonly nats: SimNats;

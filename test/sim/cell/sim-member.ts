@@ -77,6 +77,7 @@ export async function openMember(
     storage,
     credentials: { keys: [DUMMY_KEY], file: undefined },
     cells: ground.cell ? new CellDirectory(TWO_CELLS, ground.cell) : singleCell(),
+    callCell: ground.callCell && (({ name: cell }) => ground.callCell!(cell, process)),
     listen: async (deps) => listenAt(place, { name, parts, deps }),
   });
   auditHolds(member.stores.magnetic, (key) => parts.logger.error({ key }, UNHELD_READ));
