@@ -33,7 +33,7 @@ process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true';
 
 const NO_KEY: AccessKey = { accessKeyId: 'none', secretAccessKey: 'none' };
 const DEFAULT_URL = 'http://127.0.0.1:8453';
-const REAL_SERVICE = 'aws';
+export const REAL_SERVICE = 'aws';
 
 export interface ServerAddress {
   readonly url: string;
@@ -128,6 +128,13 @@ function endpointVariable(name: string): string | undefined {
   if (process.env['AWS_IGNORE_CONFIGURED_ENDPOINT_URLS']?.toLowerCase() === 'true')
     return undefined;
   return process.env[name] || undefined;
+}
+
+/** Returns the variable, if any, that makes the SDK send requests for AWS to this server instead. */
+export function variableNaming({ url }: ServerAddress): string | undefined {
+  return ['_TIMESTREAM_QUERY', '_TIMESTREAM_WRITE', '']
+    .map((suffix) => `AWS_ENDPOINT_URL${suffix}`)
+    .find((name) => addressOf(endpointVariable(name) ?? '') === addressOf(url));
 }
 
 export function regionInUse(): string {

@@ -23,7 +23,7 @@ import { MINIMAL_ENVIRONMENT } from '../harness/environment.ts';
 import { guideBlocks } from '../support/guide-blocks.ts';
 import { rowsOf } from '../support/rows.ts';
 import { sharedTessera } from '../support/shared-tessera.ts';
-import { startTessera, type Tessera } from '../support/tessera.ts';
+import { runCommand, startTessera, type Tessera } from '../support/tessera.ts';
 
 const GUIDE = join(process.cwd(), 'docs', 'guides', 'migrate-from-timestream.md');
 const PROGRAM = `"${process.execPath}" "${join(process.cwd(), 'bin', 'tessera.cjs')}"`;
@@ -162,4 +162,15 @@ test("the guide's steps migrate tables, rows, tags and scheduled queries", async
 test('a database without tables is migrated too', () => {
   const command = 'AWS_PROFILE=work AWS_REGION=eu-west-1 npx tessera import timestream';
   expect(follow(`${command} --only attic`)).toContain('1 tags and');
+});
+
+test('a server is not copied from itself because of the variables of `tessera env`', async () => {
+  const { code, stderr } = await runCommand(['import', 'timestream', '--data', own.dataDir], {
+    AWS_ENDPOINT_URL_TIMESTREAM_QUERY: own.url,
+    AWS_ENDPOINT_URL_TIMESTREAM_WRITE: own.url,
+    AWS_ACCESS_KEY_ID: own.accessKeyId,
+    AWS_SECRET_ACCESS_KEY: own.secretAccessKey,
+    AWS_EC2_METADATA_DISABLED: 'true',
+  });
+  expect([code, stderr]).toEqual([2, expect.stringContaining('sends the requests for AWS to')]);
 });

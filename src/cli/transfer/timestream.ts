@@ -6,6 +6,7 @@
  *   then           tags, scheduled queries
  *
  * The copy can be interrupted and resumed. A table that was already verified is not read again.
+ * Each `--from` has its own progress, because it asks for other rows.
  */
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -16,7 +17,14 @@ import {
   type TimestreamWriteClient,
 } from '@aws-sdk/client-timestream-write';
 import { replaceFile } from '../../host/replace-file.ts';
-import { findServer, printTarget, queryClient, writeClient } from '../client.ts';
+import {
+  findServer,
+  printTarget,
+  queryClient,
+  REAL_SERVICE,
+  variableNaming,
+  writeClient,
+} from '../client.ts';
 import type { TableName } from '../demo/write.ts';
 import { ensureDatabase } from '../ensure-database.ts';
 import { CommandError, EXIT, exitWith } from '../exit.ts';
@@ -37,6 +45,11 @@ export async function importTimestream(flags: TimestreamFlags): Promise<void> {
   const from = { endpoint: flags.source, data: flags.data };
   let server = findServer(from, 'WRITE');
   try {
+    const variable = server.url === REAL_SERVICE && variableNaming(findServer(flags, 'WRITE'));
+    if (variable) {
+      const cause = `${variable} sends the requests for AWS to the server that is to get the rows`;
+      throw new CommandError(EXIT.usage, `${cause}; use a shell without \`tessera env\``);
+    }
     const source = writeClient(server);
     const { databases, tables: all } = await namesOf(source, flags.only);
     const tables = await withoutViews(queryClient(findServer(from, 'QUERY')), all);
@@ -104,7 +117,8 @@ async function withoutViews(
 
 async function copyTable(name: TableName, flags: TimestreamFlags): Promise<Comparison> {
   const { database, table } = name;
-  const directory = join(flags.work, `${database}.${table}`);
+  const since = flags.from === undefined ? '' : `from ${encodeURIComponent(flags.from)}`;
+  const directory = join(flags.work, since, `${database}.${table}`);
   const result = join(directory, 'compared.json');
   if (existsSync(result)) return JSON.parse(readFileSync(result, 'utf8')) as Comparison;
   process.stderr.write(`${database}.${table}\n`);
