@@ -1,29 +1,38 @@
 /**
- * `npm run bench -- workers [--rows 50000000] [--object-rows 2000000] [--cgroups]`
+ * `npm run bench -- workers [--rows 50000000] [--object-rows 2000000] [--devices 2000]
+ * [--queries A,B…] [--cgroups]`
  *
- * Measures the CPU time of each process for large queries, with four workers and with none. All
- * share this machine, so wall-clock time would say little. The benchmark fails if results differ.
- * With `--cgroups`, which needs root, it also times four workers against one, each on a quarter core.
+ * Measures the CPU time of each process for large queries, with four workers and with none, in
+ * turns. All share this machine, so wall-clock time would say little. They are confined to one
+ * core, because a thread does less in a second while its neighbour is busy, and their CPU time at
+ * rest is subtracted. The benchmark fails if results differ.
+ *
+ * With more than 5,000 devices, the workers re-tile the table while it is loaded. With `--cgroups`,
+ * which needs root, it also times four workers against one, each on a quarter of a core.
  */
 
+import { execFileSync } from 'node:child_process';
+import { cpus } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { sumOf } from '../src/base/arithmetic.ts';
 import { ColdMember, DAY_MS } from '../test/support/cold-member.ts';
-import { metricOf } from '../test/support/metric-of.ts';
 import { startS3Server } from '../test/support/s3-server.ts';
 import type { Tessera } from '../test/support/tessera.ts';
 import { limitCpu } from './lib/cpu-quota.ts';
 import { recordFigures } from './lib/figures.ts';
-import { numberFlag, switchFlag } from './lib/flags.ts';
-import { cpuSeconds, describeMachine } from './lib/machine.ts';
+import { listFlag, numberFlag, switchFlag } from './lib/flags.ts';
+import { describeMachine } from './lib/machine.ts';
+import { compare, cpuOf, meterOf, type Run } from './workers/compare.ts';
 
-const [DEVICES, DAYS, WORKERS] = [2000, 120, 4];
+const [DAYS, WORKERS] = [120, 4];
+const DEVICES = numberFlag('devices', 2000);
 const READINGS = Math.floor(numberFlag('rows', 50_000_000) / DEVICES);
 const OBJECT_ROWS = numberFlag('object-rows', 2_000_000);
 /** The caches are too small for the table, as for the tables that workers are meant for. */
 const MEMORY = ['--memory-limit', '4G', '--object-cache-limit', '8M'];
-/** A query is repeated until its runs have taken this long. */
-const MEASURED_MS_MIN = 1500;
+/** With this hint the member runs a statement alone. */
+const ALONE = '/*+ NO_FAST_PATHS(remote_aggregation) */';
+const ALL_CORES = `0-${cpus().length - 1}`;
 
 console.log(`machine   ${describeMachine()}`);
 const sizes = ['--tile-rows', `${OBJECT_ROWS}`, '--fragment-values', `${4 * OBJECT_ROWS}`];
@@ -33,8 +42,11 @@ const member = await ColdMember.start(await startS3Server(), [
   '--query-workers',
   '1',
 ]);
-const sql = (text: string) => () => member.sql(text.replaceAll('$', 'lab.hosts'));
-const QUERIES: Readonly<Record<string, () => Promise<unknown>>> = {
+const sql =
+  (text: string) =>
+  (hint = '') =>
+    member.sql(hint + text.replaceAll('$', 'lab.hosts'));
+const QUERIES: Readonly<Record<string, (hint?: string) => Promise<unknown>>> = {
   'few groups': sql('SELECT site, count(*) FROM $ WHERE volts > 234 GROUP BY 1 ORDER BY 1'),
   'a filter on a dimension': sql(
     "SELECT bin(time, 1d), max(volts) FROM $ WHERE dc = 'dc3' AND amps > 1 GROUP BY 1 ORDER BY 1",
@@ -52,13 +64,17 @@ const QUERIES: Readonly<Record<string, () => Promise<unknown>>> = {
   window: sql(
     'SELECT max(d) FROM (SELECT volts - lag(volts) OVER (PARTITION BY device ORDER BY time) AS d FROM $)',
   ),
-  UNLOAD: async () => {
+  UNLOAD: async (hint) => {
     const query = 'SELECT time, device, volts FROM $ WHERE volts > 234.5';
-    return (await sql(`UNLOAD (${query}) TO 's3://exports/' WITH (format = 'PARQUET')`)())[0]![0];
+    return (
+      await sql(`UNLOAD (${query}) TO 's3://exports/' WITH (format = 'PARQUET')`)(hint)
+    )[0]![0];
   },
-  // One process has no memory for the samples of all days.
+  'refresh of a view': refreshView,
   PromQL: () => member.promql('sum by (site) (sum_over_time(hosts_rssi[1d]))', DAYS / 3),
 };
+/** These take no hint, so they are measured alone before the workers start. */
+const UNHINTED = ['refresh of a view', 'PromQL'];
 
 try {
   member.store.latencyMs = 0;
@@ -74,22 +90,21 @@ try {
   const sites = Array.from({ length: 40 }, (_, at) => `('site${at}', ${at % 16})`);
   await member.sql('CREATE TABLE lab.sites (site varchar PRIMARY KEY, fuse double)');
   await member.sql(`INSERT INTO lab.sites VALUES ${sites}`);
-  const alone = new Map<string, Awaited<ReturnType<typeof measure>>>();
-  for (const [name, query] of Object.entries(QUERIES)) alone.set(name, await measure(query, []));
-  const workers = await startWorkers('worker');
-  for (const [row, query] of Object.entries(QUERIES)) {
-    const [one, { result, seconds, bytes }] = [alone.get(row)!, await measure(query, workers)];
-    if (one.result !== undefined && result !== one.result) throw new Error(`${row} differs`);
-    const total = sumOf(seconds, (own) => own);
-    const cells = {
-      'CPU, s': result && total,
-      'times that of one process': one.result ? total / one.seconds[0]! : 'refused there',
-      'member, %': Math.round((100 * seconds[0]!) / total),
-      'busiest worker, %': Math.round((100 * Math.max(...seconds.slice(1))) / total),
-      'kB received': Math.round(bytes / 1000),
-    };
-    console.log(row.padEnd(24), JSON.stringify(cells));
-    recordFigures({ table: 'workers', row, cells });
+  const rows = Object.keys(QUERIES).filter((row) => listFlag('queries')?.includes(row) ?? true);
+  await onOneCore(() => member.restart({ keepsDisk: true }));
+  const ofMember = await meterOf([member.server]);
+  const earlier = new Map<string, Run>();
+  for (const row of rows.filter((each) => UNHINTED.includes(each))) {
+    await ofMember(QUERIES[row]!);
+    earlier.set(row, await ofMember(QUERIES[row]!));
+  }
+  const workers = await onOneCore(() => startWorkers('worker'));
+  const processes = [member.server, ...workers];
+  const ofAll = await meterOf(processes);
+  for (const row of rows) {
+    const query = QUERIES[row]!;
+    const alone = async () => earlier.get(row) ?? (await ofMember(() => query(ALONE)));
+    await compare(row, processes, { alone, shared: () => ofAll(query) });
   }
   if (switchFlag('cgroups')) await compareLimited(workers);
 } finally {
@@ -102,7 +117,29 @@ async function startWorkers(kind: string): Promise<readonly Tessera[]> {
   return await sleep(2000, workers);
 }
 
+/** Processes inherit the cores of this one, and start as many threads as they then have cores. */
+async function onOneCore<T>(start: () => Promise<T>): Promise<T> {
+  confine(process.pid, '0');
+  return await start().finally(() => confine(process.pid, ALL_CORES));
+}
+
+function confine(pid: number, cores: string): void {
+  execFileSync('taskset', ['--all-tasks', '--pid', '--cpu-list', cores, `${pid}`]);
+}
+
+async function refreshView(): Promise<unknown> {
+  const daily =
+    'SELECT bin(time, 1d) AS day, site, sum(rssi) AS r FROM $ WHERE amps > 1 GROUP BY 1, 2';
+  await sql(`CREATE MATERIALIZED VIEW lab.daily AS ${daily}`)();
+  const progress = sql('SELECT progress FROM system.metadata.materialized_views');
+  while (Number((await progress())[0]![0]) < 1) await member.advance(60_000);
+  const result = await sql('SELECT count(*), sum(r) FROM lab.daily')();
+  await sql('DROP MATERIALIZED VIEW lab.daily')();
+  return result;
+}
+
 async function compareLimited(workers: readonly Tessera[]): Promise<void> {
+  for (const { pid } of [member.server, ...workers]) confine(pid, ALL_CORES);
   const rows = ['few groups', '240,000 groups', 'join with 40 rows'];
   const timesWith = async (some: readonly Tessera[]) => {
     const times: number[] = [];
@@ -122,28 +159,4 @@ async function compareLimited(workers: readonly Tessera[]): Promise<void> {
     console.log(rows[at]!.padEnd(24), JSON.stringify(cells));
     recordFigures({ table: 'limited workers', row: rows[at]!, cells });
   }
-}
-
-async function cpuOf(processes: readonly Tessera[], work: () => Promise<void>) {
-  const before = processes.map(({ pid }) => cpuSeconds(pid));
-  await work();
-  return processes.map(({ pid }, at) => cpuSeconds(pid) - before[at]!);
-}
-
-/** The first run fills the disk caches. There is no result if the query is refused for its memory. */
-async function measure(query: () => Promise<unknown>, workers: readonly Tessera[]) {
-  const processes = [member.server, ...workers];
-  const received = () => metricOf([member.server], 'tessera_query_fragments_received_bytes_total');
-  const result = await query().then(JSON.stringify, (error: Error) => {
-    if (!/memory/.test(error.message)) throw error;
-    return undefined;
-  });
-  const bytesBefore = await received();
-  const untilMs = performance.now() + MEASURED_MS_MIN;
-  let runs = 0;
-  const all = await cpuOf(processes, async () => {
-    for (; result !== undefined && performance.now() < untilMs; runs++) await query();
-  });
-  const seconds = all.map((own) => own / runs);
-  return { result, seconds, bytes: ((await received()) - bytesBefore) / runs };
 }

@@ -13,7 +13,9 @@
  * objects for this process, and serve hot rows through the fallback protocol (common-rows.ts).
  */
 import { deserialize, serialize } from 'node:v8';
+import { sumOf } from '../base/arithmetic.ts';
 import type { ShardId } from '../base/brand.ts';
+import { MEMBER_HEARTBEAT_MS } from '../base/limits/cluster.ts';
 import type { Clock } from '../host/clock.ts';
 import type { HttpPost } from '../host/http-post.ts';
 import type { Timers } from '../host/timers.ts';
@@ -23,7 +25,7 @@ import {
   type FragmentsResponse,
 } from '../operators/api.ts';
 import type { RemoteReaders } from '../scan/api.ts';
-import type { Bus } from '../substrate/bus/api.ts';
+import type { Bus, Heartbeat } from '../substrate/bus/api.ts';
 import {
   COMMON_ROWS_VERSION,
   commonRequest,
@@ -78,9 +80,17 @@ export class ClusterReaders implements RemoteReaders {
   }
 
   get workers(): readonly string[] {
-    return this.#workers.present
-      .filter((worker) => formatOf(worker) === FRAGMENT_FORMAT)
-      .map(({ member }) => member);
+    return this.#usableWorkers.map(({ member }) => member);
+  }
+
+  get workerCacheBytes(): number | undefined {
+    const workers = this.#usableWorkers;
+    if (workers.length === 0) return undefined;
+    return sumOf(workers, ({ status }) => Number(status['cacheBytes']));
+  }
+
+  get #usableWorkers(): readonly Heartbeat[] {
+    return this.#workers.present.filter((worker) => formatOf(worker) === FRAGMENT_FORMAT);
   }
 
   get isAlone(): boolean {
@@ -160,19 +170,21 @@ export class ClusterReaders implements RemoteReaders {
   }
 }
 
-/** Sends heartbeats of a worker until the returned function is called. */
+/**
+ * Sends heartbeats of a worker until the returned function is called. It listens to none, because
+ * the work of a fleet would then grow with the square of its size.
+ */
 export function announceWorker(
-  deps: Pick<ClusterReadersOptions, 'bus' | 'clock' | 'timers'>,
-  self: { readonly name: string; readonly zone: string; readonly url: string },
+  { bus, timers }: Pick<ClusterReadersOptions, 'bus' | 'timers'>,
+  { name, zone, url }: Pick<Member, 'name' | 'zone' | 'url'>,
+  cache: { readonly bytesMax: number },
 ): () => void {
-  const { name: member, zone, url } = self;
-  const presence = new Presence({
-    ...deps,
-    role: WORKER_ROLE,
-    self: () => ({ member, status: { zone, url, partsFormat: FRAGMENT_FORMAT } }),
-  });
-  presence.beat();
-  return () => presence.stop();
+  const beat = (): void => {
+    const status = { zone, url, partsFormat: FRAGMENT_FORMAT, cacheBytes: cache.bytesMax };
+    bus.beat({ role: WORKER_ROLE, member: name, status });
+  };
+  beat();
+  return timers.every(MEMBER_HEARTBEAT_MS, beat);
 }
 
 /** Serves a request from another process. Request and response use V8 serialization. */

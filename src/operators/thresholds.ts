@@ -164,6 +164,8 @@ export const COSTS = {
 
   /** The encoded size of one column of a group. */
   encodedCellBytes: 10,
+  /** A value in the column cache. */
+  packedCellBytes: 4,
   /** A value in a batch of partitions, with its mark for NULL and room to grow. */
   orderedCellBytes: 11,
   /** A decoded value of a subplan, with room for an interval that is larger than estimated. */

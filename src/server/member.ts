@@ -15,7 +15,7 @@ import type { TableSnapshots } from '../api/api.ts';
 import { cellRoute, type MemberHandlers, makeOperations, memberRoutes } from '../api/api.ts';
 import { assertDefined } from '../base/assert.ts';
 import { UnusableDependency } from '../base/unusable-dependency.ts';
-import type { CellDirectory } from '../cells/api.ts';
+import type { CallCell, Cell, CellDirectory } from '../cells/api.ts';
 import { cellToken } from '../cells/api.ts';
 import { memberToken, serveTableShards } from '../cluster/api.ts';
 import { boundBacktracking } from '../host/compiler.ts';
@@ -65,6 +65,8 @@ export interface MemberOptions<L extends Listener> {
   readonly storage: Storage;
   readonly credentials: Credentials;
   readonly cells: CellDirectory;
+  /** Present if there are other cells. */
+  readonly callCell?: ((cell: Cell) => CallCell) | undefined;
   readonly listen: (deps: ListenerDeps) => Promise<L>;
 }
 
@@ -150,7 +152,7 @@ export async function startMember<L extends Listener>(
   await backup.start({ ...stores, metrics: metrics.backup, disk });
   const accountOf = (accessKeyId: string): string => callers.accountOf(accessKeyId);
   if (config.cell !== undefined || catalog.state.placements.size > 0)
-    moves = startMoves(context, storage, stores, { cells, accountOf });
+    moves = startMoves(context, storage, stores, { cells, accountOf, callCell: options.callCell });
 
   const forOperations = { auditLog, queries, cells, clock };
   const operations = makeOperations({ ...stores, ...writing, ...rows, ...forOperations });

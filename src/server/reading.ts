@@ -150,6 +150,7 @@ export function newQueries(
           sharing: {
             readers: () => others.readers,
             isAlone: () => others.isAlone === true,
+            workerCacheBytes: () => others.workerCacheBytes,
             cellsMax: config.fragmentCells,
             groupsBytesMax: config.fragmentGroupsBytesMax,
           },

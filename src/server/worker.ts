@@ -66,7 +66,7 @@ export async function openWorker(
     });
   };
   const { bus } = assertDefined(storage.cluster, 'a cluster');
-  const leave = announceWorker({ bus, clock, timers }, memberOf(config.cluster!, url));
+  const leave = announceWorker({ bus, timers }, memberOf(config.cluster!, url), objectCache);
   const sweeper = new BackgroundTask({
     timers,
     intervalMs: STRAY_COPIES_MS_MAX,

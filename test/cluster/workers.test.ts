@@ -140,3 +140,16 @@ test('workers compact, and the member commits their objects', async () => {
     [`${seals * rows}`, `${2 * seals * rows}`],
   ]);
 });
+
+test('SQL filters the files whose columns no worker can keep', async () => {
+  const sql =
+    'SELECT os, count(*), sum(rssi) FROM lab.hosts WHERE volts > 234 GROUP BY 1 ORDER BY 1';
+  const plan = async () => (await member.sql(`EXPLAIN ${sql}`)).join('\n');
+  await expect.poll(plan, { timeout: 30_000 }).toMatch(/\nTile kernel 1: .*remote_aggregation/s);
+  for (const worker of workers) await worker.stop();
+  workers = [await member.startWorker('small', ['--object-cache-limit', '1'])];
+  await expect.poll(plan, { timeout: 30_000 }).toMatch(/\nScan 1: .*subplans/s);
+  expect(await onWorkers(() => member.sql(sql))).toEqual(
+    await member.sql(`/*+ NO_FAST_PATHS */ ${sql}`),
+  );
+});

@@ -650,6 +650,8 @@ export class Database {
 
 interface Fleet {
   readonly readers: string[];
+  /** The size of their caches, if they are workers. */
+  cacheBytes?: number | undefined;
   /** Precedes each request to a process, which fails if it rejects. */
   reach(name: string, signal: AbortSignal): Promise<void>;
 }
@@ -666,6 +668,12 @@ function clusterOf(fleet: Fleet, read: RemoteReaders['readHere']) {
       fleet.reach(name, signal).then(() => read(deserialize(serialize(request)), signal)),
     readHere: read,
   };
-  const sharing = { readers: () => readers, cellsMax: 1, groupsBytesMax: 64 * MB };
+  const workerCacheBytes = () => fleet.cacheBytes;
+  const sharing = {
+    readers: () => readers,
+    workerCacheBytes,
+    cellsMax: 1,
+    groupsBytesMax: 64 * MB,
+  };
   return { others, sharing, metrics: remoteFragmentMetrics(createRegistry()) };
 }

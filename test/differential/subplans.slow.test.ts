@@ -106,6 +106,17 @@ test.each(QUERIES)('%s', async (query) => {
   }
 });
 
+test('workers without caches filter their files in SQL, with the same results', async () => {
+  database.fleet.cacheBytes = 1;
+  onTestFinished(() => {
+    database.fleet.cacheBytes = undefined;
+  });
+  const query =
+    'SELECT region, count(*), sum(n), avg(d), max_by(time, time) FROM $ WHERE d > 11 GROUP BY 1';
+  for (const layout of ['fleet', ...LAYOUTS])
+    await expectReferenceResult(database, on(query, layout), { executors: ['workers-forced'] });
+});
+
 test.each(MERGED)('partitions merge %s', async (query) => {
   const plan = await database.explain(`ANALYZE ${on(query, 'fleet')}`, 'workers');
   expect(plan).toContain('exchange of 2 partitions by hash');

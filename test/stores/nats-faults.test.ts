@@ -1,6 +1,6 @@
 /**
  * Tests NATS servers that crash, hang and restart. A log must keep every acknowledged entry, once
- * and in order, and messaging between processes must recover. `npm run bench -- zone-loss` measures
+ * and in order, and messaging between processes must recover. `npm run bench -- failovers` measures
  * how long writes stall meanwhile.
  */
 import { setTimeout } from 'node:timers/promises';

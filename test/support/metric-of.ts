@@ -2,7 +2,10 @@
 import type { Tessera } from './tessera.ts';
 
 /** Sums the samples of a metric. Its name may be followed by the first labels, as in `a{b="c"`. */
-export async function metricOf(processes: readonly Tessera[], name: string): Promise<number> {
+export async function metricOf(
+  processes: readonly Pick<Tessera, 'url'>[],
+  name: string,
+): Promise<number> {
   const pages = await Promise.all(
     processes.map(async ({ url }) => (await fetch(`${url}/metrics`)).text()),
   );

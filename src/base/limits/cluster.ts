@@ -101,6 +101,8 @@ export const SUBPLANS_RUNNING_MAX = 8;
 export const HEDGE_MS_MIN = 1000;
 /** If no process has answered for this long, the query's own reads fragments too. */
 export const READERS_SILENT_MS_MAX = 10_000;
+/** That time is longer by this much for each row in the objects of the smallest subplan. */
+export const SUBPLAN_SILENT_MS_PER_ROW = 0.001;
 /** A member compacts objects itself if a worker has taken this long. */
 export const REMOTE_COMPACTION_MS_MAX = 300_000;
 /** A worker gets no compaction from a member for this long after it has failed one. */

@@ -6,6 +6,7 @@ import {
   HEDGE_MS_MIN,
   READERS_SILENT_MS_MAX,
 } from '../../base/limits/cluster.ts';
+import { ALL_TIMES } from '../../base/types.ts';
 import { NO_FILTER, type Subtree } from '../../operators/api.ts';
 import { type Assignment, FragmentSchedule, HERE } from './fragment-schedule.ts';
 
@@ -66,6 +67,16 @@ test('the others take over from a worker that hangs', () => {
 
 test("the statement's process takes over if all workers hang", () => {
   expect(simulate([Infinity, Infinity], 6).ms).toBeLessThan(1.5 * READERS_SILENT_MS_MAX);
+});
+
+test('it waits longer for subplans that have many rows', () => {
+  const resident = { rows: 30_000_000, columns: [], dimensions: [], minTime: 0n, maxTime: 0n };
+  const split = { kind: 'object', file: { key: 'a' }, resident, rows: ALL_TIMES };
+  const scan = { kind: 'scan', scanId: 0, splits: [split], filter: NO_FILTER, columns: [] };
+  const subplan = { kind: 'subplan', program: { text: [] }, inputs: [scan], reader: 'first' };
+  const schedule = new FragmentSchedule([subplan as unknown as Subtree], ['first'], 0);
+  const readersAt = (ms: number) => schedule.next(ms).map(({ reader }) => reader);
+  expect([0, 30_000, 41_000].map(readersAt)).toEqual([['first'], [], [HERE]]);
 });
 
 test.each([1, 2, 3, 4, 5])(

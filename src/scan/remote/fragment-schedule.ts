@@ -9,8 +9,9 @@ import {
   FRAGMENTS_PER_PROCESS_MAX,
   HEDGE_MS_MIN,
   READERS_SILENT_MS_MAX,
+  SUBPLAN_SILENT_MS_PER_ROW,
 } from '../../base/limits/cluster.ts';
-import { fileReadsOf, type Subtree } from '../../operators/api.ts';
+import { extentsOf, fileReadsOf, rowsOf, type Subtree, scansIn } from '../../operators/api.ts';
 import { byPreference } from './preferred-readers.ts';
 
 /** The name of the statement's own process. */
@@ -40,12 +41,16 @@ export class FragmentSchedule {
   readonly #avoided = new Set<string>();
   readonly #durationsMs: number[] = [];
   readonly #startMs: number;
+  /** The time without any answer after which this process takes part. */
+  readonly #silentMsMax: number;
   #answeredMs: number;
 
   constructor(fragments: readonly Subtree[], readers: readonly string[], nowMs: number) {
     this.#loads = new Map([...readers, HERE].map((name) => [name, 0]));
     this.#startMs = nowMs;
     this.#answeredMs = nowMs;
+    const rows = Math.min(...fragments.map(subplanRows));
+    this.#silentMsMax = READERS_SILENT_MS_MAX + rows * SUBPLAN_SILENT_MS_PER_ROW;
     for (const fragment of fragments) {
       const first = readers.filter((name) => name === fragment.reader);
       const others = byPreference(fileReadsOf(fragment)[0]?.object.key ?? '', readers);
@@ -69,7 +74,7 @@ export class FragmentSchedule {
       if (this.#loads.get(reader)! < FRAGMENTS_PER_PROCESS_MAX)
         started.push(this.#start(task, reader, nowMs));
     }
-    const isSilent = nowMs - this.#answeredMs >= READERS_SILENT_MS_MAX;
+    const isSilent = nowMs - this.#answeredMs >= this.#silentMsMax;
     const hedgeDelayMs = this.#hedgeDelayMs();
     const isOverdue = ({ running }: Task): boolean =>
       nowMs - (running.at(-1)?.startMs ?? this.#startMs) >=
@@ -107,9 +112,7 @@ export class FragmentSchedule {
   #hedgeDelayMs(): number {
     const sorted = this.#durationsMs.sort((a, b) => a - b);
     const medianMs = sorted[sorted.length >> 1];
-    return medianMs === undefined
-      ? READERS_SILENT_MS_MAX / 2
-      : Math.max(HEDGE_MS_MIN, 2 * medianMs);
+    return medianMs === undefined ? this.#silentMsMax / 2 : Math.max(HEDGE_MS_MIN, 2 * medianMs);
   }
 
   #start(task: Task, reader: string, startMs: number): Assignment {
@@ -125,4 +128,10 @@ export class FragmentSchedule {
   #addLoad(reader: string, fragments: number): void {
     this.#loads.set(reader, this.#loads.get(reader)! + fragments);
   }
+}
+
+/** Other fragments are cut to a size that takes well under a second. */
+function subplanRows(fragment: Subtree): number {
+  if (fragment.kind !== 'subplan') return 0;
+  return rowsOf(extentsOf(scansIn(fragment).flatMap(({ splits }) => splits)));
 }

@@ -10,6 +10,8 @@ export interface Sharing {
   readonly readers: () => readonly string[];
   /** Whether that is only this process. */
   readonly isAlone?: () => boolean;
+  /** If they are workers, the size of their object caches together. */
+  readonly workerCacheBytes?: () => number | undefined;
   /**
    * Scans of at most this many cells are not distributed. It is also the target size of a fragment.
    */

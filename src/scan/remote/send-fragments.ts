@@ -51,6 +51,8 @@ export interface RemoteReaders {
   readonly readers: readonly string[];
   /** Whether this process is the only one of them. */
   readonly isAlone?: boolean;
+  /** If they are workers, the size of their object caches together. */
+  readonly workerCacheBytes?: number | undefined;
   /** Rejects if the process is gone or cannot read the fragments. Another one may be able to. */
   send(name: string, request: FragmentsRequest, signal: AbortSignal): Promise<FragmentsResponse>;
   readHere(request: FragmentsRequest, signal: AbortSignal): Promise<FragmentsResponse>;

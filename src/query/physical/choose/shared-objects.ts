@@ -63,7 +63,8 @@ export function cacheableSplits(
   if (objectCache === undefined || sharing === undefined) return splits;
   // Objects that exceed the caches of all processes together would only evict each other.
   const bytes = sumOf(splits, ({ resident }) => cachedBytes(resident));
-  const fit = bytes <= objectCache.bytesMax * sharing.readers().length;
+  const fit =
+    bytes <= (sharing.workerCacheBytes?.() ?? objectCache.bytesMax * sharing.readers().length);
   return objects.map((object, at): ObjectSplit => {
     const split = splits[at]!;
     const isBySeries =

@@ -15,16 +15,24 @@ export interface SizedScan {
   readonly hotRows: number;
 }
 
+interface ChosenCut<Scan> {
+  readonly cut: Cut;
+  /** The scan with the most rows, for which the cut is made. */
+  readonly largest: Scan;
+  /** Whether the exchange of a kernel would divide the work just as well. */
+  readonly replacesKernel: boolean;
+}
+
 /**
- * Returns the cut, and the scan with the most rows, for which it is made. Whether a kernel that
- * groups by measures runs depends on a sample of their values, so only `runsKernel` can tell.
+ * Whether a kernel that groups by measures runs depends on a sample of their values, so only
+ * `runsKernel` can tell.
  */
 export function chooseCut<Scan extends SizedScan>(
   query: LogicalQuery,
   scans: readonly Scan[],
   resources: Resources,
   runsKernel: (scanned: ScannedTable) => boolean = () => false,
-): { readonly cut: Cut; readonly largest: Scan } | undefined {
+): ChosenCut<Scan> | undefined {
   const [largest] = scans.toSorted((a, b) => rowsOf(b.objects) - rowsOf(a.objects));
   if (!largest || !sharingOf(largest.objects, largest.scanned, resources)) return undefined;
   const { scanned, objects } = largest;
@@ -33,7 +41,8 @@ export function chooseCut<Scan extends SizedScan>(
   const kernel = hasManyGroups ? undefined : scanned.divisibleKernel;
   const hasKernel = kernel && (valueKeysOf(kernel).length === 0 || runsKernel(scanned));
   // Searches and kernels with few groups have exchanges of their own.
-  if (hasKernel && !hasLargeStates(largest, resources)) return undefined;
+  const replacesKernel = !!hasKernel && !hasLargeStates(largest, resources);
+  if (replacesKernel && !isCheaperInSql(largest, resources)) return undefined;
   const inSql = sqlPlan(query.plan, query, { exactScans: true });
   if (inSql.scans.some(({ top, lastRows }) => top || lastRows)) return undefined;
   const small = scans.filter((each) => each.hotRows + rowsOf(each.objects) <= broadcastRowsMax);
@@ -53,7 +62,7 @@ export function chooseCut<Scan extends SizedScan>(
   const isSearch =
     byObjects?.reductions.every((kind) => kind === 'filter') &&
     inSql.scans.some(({ filters }) => filters?.rowFilters.some(isSearchOfStrings));
-  const needsMerge = hasKernel || hasManyGroups;
+  const needsMerge = (hasKernel && !replacesKernel) || hasManyGroups;
   const mergesStates = byObjects?.merge && byObjects.reductions.includes('aggregate');
   const other = isSearch || (needsMerge && !mergesStates) ? undefined : byObjects;
   // A division by a key may read an object several times, so it has to save more than states do.
@@ -62,8 +71,26 @@ export function chooseCut<Scan extends SizedScan>(
       ? cut.reductions.slice(0, -1).includes('aggregate') &&
         (isLeading(cut) || valuesOf(cut) === undefined)
       : cut.reductions.length > (byObjects?.reductions.length ?? 0);
-  const cut = byKey && isBetter(byKey) ? byKey : other;
-  return cut && { cut, largest };
+  const cut = byKey && !replacesKernel && isBetter(byKey) ? byKey : other;
+  if (replacesKernel && !cut?.reductions.includes('aggregate')) return undefined;
+  return cut && { cut, largest, replacesKernel };
+}
+
+/**
+ * DuckDB compares the numbers of a file with half the CPU time that a kernel needs. A kernel wins
+ * if it can skip series, or if the workers can keep its columns.
+ */
+function isCheaperInSql({ scanned, objects }: SizedScan, { sharing }: Resources): boolean {
+  const { rowFilters, seriesFilters, keys } = scanned.kernel!;
+  const { dimensions, measureNames } = scanned.request;
+  const bytes = rowsOf(objects) * scanned.measures.length * COSTS.packedCellBytes;
+  return (
+    bytes > (sharing?.workerCacheBytes?.() ?? Infinity) &&
+    rowFilters.length > 0 &&
+    keys.every(({ kind }) => kind === 'series') &&
+    seriesFilters.length + (dimensions?.size ?? 0) + (measureNames?.length ?? 0) === 0 &&
+    scanned.measures.every(({ type }) => type !== 'varchar')
+  );
 }
 
 function hasLargeStates({ scanned, objects }: SizedScan, { thresholds }: Resources): boolean {

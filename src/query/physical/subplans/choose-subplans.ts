@@ -10,7 +10,7 @@
 
 import { FastPaths } from '../../../base/fast-paths.ts';
 import { type Cut, sqlPlan } from '../../plan/api.ts';
-import type { Rooted } from '../choose/choose-sql.ts';
+import { type Rooted, tablesOf } from '../choose/choose-sql.ts';
 import { ScanChoices } from '../choose/scan-choices.ts';
 import type { ScannedTable } from '../scanned-table.ts';
 import { chooseCut, keyIdOf } from './choose-cut.ts';
@@ -37,8 +37,9 @@ export function chooseSubplans(
     areWorthSending(open, resources) &&
     chooseCut(query, scans, resources, (scanned) => runsKernel(scanned, choosing));
   if (!chosen) return undefined;
-  const { cut, largest } = chosen;
-  if (tables.some(({ plan }) => statistics.remoteGroups(plan.scan))) return 'needs-rows';
+  const { cut, largest, replacesKernel } = chosen;
+  if (tables.some(({ plan }) => statistics.remoteGroups(plan.scan)))
+    return replacesKernel ? undefined : 'needs-rows';
   const portions = portionsOf(
     cut,
     [largest, ...scans.filter((each) => each !== largest)],
@@ -46,7 +47,7 @@ export function chooseSubplans(
   );
   const subplans: SentSubplan[] = [];
   for (const portion of portions) {
-    const subplan = subplanOf(portion, { ...choosing, cut, scans });
+    const subplan = subplanOf(portion, { ...choosing, cut, scans, replacesKernel });
     if (subplan === undefined) return undefined;
     subplans.push({ ...subplan, reader: portion.reader });
   }
@@ -60,7 +61,11 @@ export function chooseSubplans(
   const root = union && sqlOverRows(rest, { union, columns, others }, choosing);
   if (root === undefined) return undefined;
   query.fastPaths.recordUse('subplans');
-  return { logical: sqlPlan(query.plan, query), root };
+  const logical = sqlPlan(query.plan, query);
+  // EXPLAIN describes the scan by this plan, which must not name a kernel that does not run.
+  for (const scanned of replacesKernel ? tablesOf(query, logical) : [])
+    choices.scans.set(scanned.plan.scan, choices.open(scanned));
+  return { logical, root };
 }
 
 /** Makes the choice on trial, so that it claims nothing and records no fast path. */

@@ -26,6 +26,7 @@ export interface Choosing {
 interface CutQuery extends Choosing {
   readonly cut: Cut;
   readonly scans: readonly DividedScan[];
+  readonly replacesKernel: boolean;
 }
 
 export function subplanOf(portion: Portion, whole: CutQuery): Subplan | undefined {
@@ -45,7 +46,9 @@ export function subplanOf(portion: Portion, whole: CutQuery): Subplan | undefine
   const subplan = { shareOf: (key: string) => shares?.get(key) ?? 1 };
   const resources = { ...whole.resources, readers: undefined, readsFragments: false, subplan };
   const choices = new ScanChoices({ ...statistics, sourcesOf }, resources, query.fastPaths);
-  const aggregates = tablesOf(query, query.plan).flatMap((table) => choices.undivided(table) ?? []);
+  const aggregates = whole.replacesKernel
+    ? []
+    : tablesOf(query, query.plan).flatMap((table) => choices.undivided(table) ?? []);
   const root = sqlOver({ aggregates, promql: [] }, query, choices, resources)?.root;
   if (root?.kind !== 'sql' || typeof root.text === 'string') return undefined;
   const inputs = root.inputs.filter(isFragment);

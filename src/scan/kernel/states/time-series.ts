@@ -3,8 +3,8 @@
  * where x is NULL.
  *
  *   run     the location of contiguous points of one slot, stored as rows of a slice do
- *   result  the points of all runs of a slot, copied into its list, and put in order where they are
- *           not, as in a group of several series
+ *   result  the runs of a slot, copied into its list by their first times, and put in order where
+ *           they overlap, as in a group of several series
  *
  * Points stay in the memory of their tile until the result is written.
  */
@@ -172,6 +172,9 @@ export class TimeSeries implements MergingAccumulator {
       if (runs === undefined) bySlot[slot] = [run];
       else runs.push(run);
     }
+    const firstTimes = new Int32Array(this.#count * 2);
+    for (let run = 0; run < this.#count; run++) this.#copyTimes(run, 1, firstTimes, run * 2);
+    for (const runs of bySlot) runs?.sort((a, b) => compare(firstTimes, a, b));
     return bySlot;
   }
 
@@ -193,11 +196,16 @@ export class TimeSeries implements MergingAccumulator {
     },
   ): void {
     const memory = this.#memories[this.#of(run, RUN.memory)]!;
-    const [row, value] = [this.#of(run, RUN.row), this.#of(run, RUN.value)];
-    const length = this.#of(run, RUN.points) * 2;
+    const [points, value] = [this.#of(run, RUN.points), this.#of(run, RUN.value)];
+    this.#copyTimes(run, points, to.times, to.time);
+    for (let at = 0; at < points * 2; at++) to.values[to.value + at] = memory[value + at]!;
+  }
+
+  #copyTimes(run: number, points: number, to: Int32Array, at: number): void {
+    const memory = this.#memories[this.#of(run, RUN.memory)]!;
+    const row = this.#of(run, RUN.row);
     this.#times.bind(memory, this.#of(run, RUN.times), this.#of(run, RUN.encoding));
-    this.#times.copy(row, row + length / 2, to.times, to.time);
-    for (let at = 0; at < length; at++) to.values[to.value + at] = memory[value + at]!;
+    this.#times.copy(row, row + points, to, at);
   }
 }
 
@@ -207,9 +215,11 @@ function putInOrder(times: Int32Array, values: Int32Array): void {
   const [oldTimes, oldValues] = [times.slice(), values.slice()];
   const order = Int32Array.from({ length: times.length / 2 }, (_, at) => at);
   order.sort((a, b) => compare(oldTimes, a, b));
-  for (const [to, from] of order.entries()) {
-    times.set(oldTimes.subarray(from * 2, from * 2 + 2), to * 2);
-    values.set(oldValues.subarray(from * 2, from * 2 + 2), to * 2);
+  for (let to = 0; to < order.length; to++) {
+    for (let half = 0; half < 2; half++) {
+      times[to * 2 + half] = oldTimes[order[to]! * 2 + half]!;
+      values[to * 2 + half] = oldValues[order[to]! * 2 + half]!;
+    }
     if (to > 0 && compare(times, to - 1, to) === 0) throw twoValues(times, to);
   }
 }
