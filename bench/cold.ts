@@ -21,7 +21,7 @@ import { locateSummary } from '../src/magnetic/read-summary.ts';
 import { ColdMember, DAY_MS, SILENT_DEVICE } from '../test/support/cold-member.ts';
 import { bytesOf, roundTripsOf } from '../test/support/distant-store.ts';
 import { startS3Server } from '../test/support/s3-server.ts';
-import { recordFigures } from './lib/figures.ts';
+import { type Figures, recordFigures } from './lib/figures.ts';
 import { numberFlag, textFlag } from './lib/flags.ts';
 import { describeMachine, median, quantile } from './lib/machine.ts';
 
@@ -162,7 +162,8 @@ async function measureLargeScan(keys: readonly string[], tableBytes: number): Pr
   }
   const [own, peer] = [median(times.map(([ms]) => ms)), median(times.map(([, ms]) => ms))];
   const shown = own.toFixed(0) + (duckdb ? ` (DuckDB ${peer.toFixed(0)})` : '');
-  recordTime('one column, with a small disk cache', shown);
+  const chart = { line: 'A scan of a store 30 ms away, against DuckDB', ratios: [own / peer] };
+  recordTime('one column, with a small disk cache', shown, duckdb ? chart : undefined);
   const ratio = duckdb ? `, ${(own / peer).toFixed(2)} times DuckDB's ${peer.toFixed(0)} ms` : '';
   console.log(
     `scan      one column of a table of three times the disk cache: ${own.toFixed(0)} ms${ratio}`,
@@ -217,8 +218,8 @@ async function measureStalls(): Promise<void> {
   );
 }
 
-function recordTime(row: string, ms: string | undefined): void {
-  recordFigures({ table: 'cold', row, cells: { [`ms, ${wholeFiles.length} objects`]: ms } });
+function recordTime(row: string, ms: string | undefined, chart?: Figures['chart']): void {
+  recordFigures({ table: 'cold', row, cells: { [`ms, ${wholeFiles.length} objects`]: ms }, chart });
 }
 
 function megabytes(bytes: number): string {

@@ -55,8 +55,17 @@ for (const quotes of sizes) {
     smaller = states.cached;
     if (quotes !== sizes.at(-1)) return;
     for (const [row, cells] of Object.entries(table))
-      recordFigures({ table: 'markets', row, cells });
+      recordFigures({ table: 'markets', row, cells, chart: chartOf(row, states, peer.timings) });
   });
+}
+
+/** The state `SQL` is left out, because only a hint leads to it. */
+function chartOf(row: string, states: Readonly<Record<string, Timings>>, peer: Timings) {
+  const at = QUERIES.findIndex(({ name }) => name === row);
+  const theirs = peer[at];
+  if (theirs === undefined) return undefined;
+  const ratios = ['written', 'uncached', 'cached'].map((name) => states[name]![at]!.ms / theirs.ms);
+  return { line: 'Windows and joins, against ClickHouse', ratios };
 }
 
 async function measureTessera(harness: Harness, dataDir: string, quotes: number) {

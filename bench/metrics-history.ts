@@ -119,7 +119,11 @@ async function compare(server: BenchServer, peerPort: number, hours: number): Pr
     'downsampled, ratio': downsampled.ms / peer.ms,
   };
   console.log(row, JSON.stringify(cells));
-  recordFigures({ table: 'metrics history', row, cells });
+  const chart = {
+    line: 'PromQL over weeks, raw, against VictoriaMetrics',
+    ratios: [raw.ms / peer.ms],
+  };
+  recordFigures({ table: 'metrics history', row, cells, chart });
 }
 
 async function measure(url: string, hours: number, more: Readonly<Record<string, string>>) {

@@ -2,8 +2,8 @@
  * `npm run bench -- report [--keep DIRECTORY [--resume]]`
  *
  * Runs the published benchmarks one after the other, and rewrites the tables of docs/benchmarks.md
- * and of the README, and the chart. It takes about an hour on two cores, and writes nothing unless
- * all runs succeed.
+ * and of the README, and the chart. It takes about two hours on two cores, needs root for
+ * `workers --cgroups`, and writes nothing unless all runs succeed.
  *
  *   --keep DIRECTORY   keeps the peers, the request bodies and the results of each run
  *   --resume           skips the runs whose results have been kept
@@ -41,7 +41,7 @@ const RUNS = [
   'cold --objects 12',
   'cold --objects 120 --object-rows 100000',
   'markets',
-  'workers',
+  'workers --cgroups',
   'promql --series 100000',
   'metrics-history',
   'small-requests --rounds 3',

@@ -13,7 +13,7 @@ const require = createRequire(import.meta.url);
 const { prepare, root } = require('./prepare.cjs');
 
 /** Cheapest first. The other benchmarks write millions of records and run only by name. */
-const ALL = ['analyse', 'seal', 'memory', 'storage', 'week', 'split', 'series-memory', 'run'];
+const ALL = ['seal', 'memory', 'storage', 'series-memory'];
 
 const [first, ...rest] = process.argv.slice(2);
 const [selected, flags] =

@@ -87,45 +87,6 @@ async function sendWithRetries(connection: Connection, request: PreparedRequest)
   }
 }
 
-/** Tolerated delay, because a timer can fire a millisecond or two late. */
-const LATE_MS_MAX = 10;
-
-/**
- * Sends the requests at a fixed rate without waiting for responses (open loop), so latency includes
- * the time spent queued behind slow requests. If this thread itself stalls, the schedule is reset
- * instead of catching up, which would send the server a burst.
- */
-export async function sendPaced(
-  port: number,
-  requests: readonly PreparedRequest[],
-  intervalMs: number,
-): Promise<LoadResult> {
-  const idle: Connection[] = [];
-  const timed: TimedRequest[] = [];
-  const inFlight: Promise<void>[] = [];
-  const startMs = performance.now();
-  let dueMs = startMs;
-  for (const request of requests) {
-    const waitMs = dueMs - performance.now();
-    if (waitMs > 0) await new Promise((resolve) => setTimeout(resolve, waitMs));
-    else if (waitMs < -LATE_MS_MAX) dueMs = performance.now();
-    dueMs += intervalMs;
-    inFlight.push(
-      (async () => {
-        const connection = idle.pop() ?? (await Connection.open(port));
-        // Start timing here, so that timer delay is not attributed to the server.
-        const sentMs = performance.now();
-        await connection.send(request);
-        timed.push({ sentMs, endMs: performance.now() });
-        idle.push(connection);
-      })(),
-    );
-  }
-  await Promise.all(inFlight);
-  for (const connection of idle) connection.close();
-  return resultOf(startMs, timed);
-}
-
 /** `startMs` and the request times come from performance.now(). */
 function resultOf(startMs: number, timed: readonly TimedRequest[]): LoadResult {
   const { timeOrigin } = performance;

@@ -58,12 +58,6 @@ export function quantile(values: readonly number[], share: number): number {
   return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? Number.NaN;
 }
 
-/** `p50 1.2 ms, p99 3.4 ms, max 5.6 ms` */
-export function latencyText(latenciesMs: readonly number[]): string {
-  const text = (share: number): string => `${quantile(latenciesMs, share).toFixed(1)} ms`;
-  return `p50 ${text(0.5)}, p99 ${text(0.99)}, max ${text(1)}`;
-}
-
 /** CPU milliseconds that this process, with all its threads, has used so far. */
 export function cpuMs(): number {
   const { user, system } = process.cpuUsage();

@@ -141,11 +141,3 @@ export function objectBytes(dataDir: string): number {
     .filter((entry) => entry.isFile())
     .reduce((sum, entry) => sum + statSync(join(entry.parentPath, entry.name)).size, 0);
 }
-
-/** Total size of all WAL segments. */
-export function logBytes(dataDir: string): number {
-  const entries = readdirSync(join(dataDir, 'log'), { recursive: true, withFileTypes: true });
-  return entries
-    .filter((entry) => entry.isFile() && entry.name.endsWith('.log'))
-    .reduce((sum, entry) => sum + statSync(join(entry.parentPath, entry.name)).size, 0);
-}

@@ -6,10 +6,15 @@ const [WIDTH, LEFT, RIGHT, TOP, LINE_HEIGHT] = [900, 380, 870, 64, 26];
 const EXPONENT_MIN = -5;
 const [FASTER, SLOWER] = ['#0b62c4', '#c2410c'];
 
-export function chartOf(figures: readonly Figures[]): string {
+export function ratiosByLine(figures: readonly Figures[]): ReadonlyMap<string, readonly number[]> {
   const lines = new Map<string, readonly number[]>();
   for (const { line, ratios } of figures.flatMap(({ chart }) => chart ?? []))
     lines.set(line, [...(lines.get(line) ?? []), ...ratios]);
+  return lines;
+}
+
+export function chartOf(figures: readonly Figures[]): string {
+  const lines = ratiosByLine(figures);
   const exponentMax = Math.ceil(Math.log2(Math.max(4, ...[...lines.values()].flat())));
   const steps = exponentMax - EXPONENT_MIN;
   const xOf = (exponent: number) =>
