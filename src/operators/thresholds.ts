@@ -61,6 +61,10 @@ export const THRESHOLDS = {
   broadcastRowsMax: 100_000,
   /** Samples of a selector that may wait for later objects. Beyond this, their keys are read ahead. */
   waitingSampleBytesMax: 4 * 1024 * 1024,
+  /** Cells of uncached objects from which a PromQL aggregation uses several threads: 300 ms. */
+  dividedCellsMin: 10_000_000,
+  /** Each of them reads all keys, in the time of about half this share of the rows. */
+  dividedShareMin: 1 / 16,
   /** With fewer rows for each group, merging states takes a tenth as long as computing them. */
   mergedGroupRowsMin: 100,
   /** Groups that are worth merging in another process: 100,000, or three times its round trip. */

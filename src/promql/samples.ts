@@ -19,12 +19,15 @@ export class Samples {
   count = 0;
   /** Whether values that are not finite have been left out of a bin. */
   hasOmissions = false;
+  /** A writer that adds no staleness markers may reset this, which spares a search for them. */
+  mayHaveAbsent = true;
   /** The positions of the samples that are not later than their predecessors. */
   readonly #breaks: number[] = [];
 
   /** Removes all samples, and makes room for this many. */
   clear(capacity: number, lanes = 2): void {
     this.count = 0;
+    this.mayHaveAbsent = true;
     this.#breaks.length = 0;
     const { length } = this.times;
     if (capacity <= length && lanes === this.lanes.length) return;
@@ -64,7 +67,7 @@ export class Samples {
   /** Leaves out staleness markers, as a range vector does. */
   removeAbsent(): void {
     const { values, count } = this;
-    const first = values.subarray(0, count).indexOf(ABSENT);
+    const first = this.mayHaveAbsent ? values.subarray(0, count).indexOf(ABSENT) : -1;
     if (first >= 0) this.keep(first, (at) => values[at] !== ABSENT);
   }
 

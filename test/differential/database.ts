@@ -82,6 +82,8 @@ const LOWERED: Thresholds = {
   manySeriesMin: 1,
   lookupShareMax: 1,
   waitingSampleBytesMax: 0,
+  dividedCellsMin: 1,
+  dividedShareMin: 0,
 };
 
 /** Divides every scan among the query workers, however few rows it has. */

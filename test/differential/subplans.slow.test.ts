@@ -147,10 +147,14 @@ test.each([
   const steps = { startMs: dataset.endMs - 101_000, endMs: dataset.endMs - 94_000, stepMs: 700 };
   const request = { table: { database: 'iot', table: 'fleet' }, ...queryRequest(text, steps) };
   const divided = async () => (await database.fastPathCounts()).get('subplans') ?? 0;
-  const [expected, before] = [await database.promql(request, 'files'), await divided()];
+  const expected = await database.promql(request, 'cold-default');
   expect(expected).toHaveProperty('data.result.0');
-  expect(await database.promql(request, 'workers')).toEqual(expected);
-  expect((await divided()) > before).toBe(isDivided);
+  // The first has no other processes, and divides the query among its threads.
+  for (const executor of ['files', 'workers'] as const) {
+    const before = await divided();
+    expect(await database.promql(request, executor), executor).toEqual(expected);
+    expect((await divided()) > before, executor).toBe(isDivided);
+  }
 });
 
 test('64 workers that die, hang and lag return the same results', async () => {

@@ -151,14 +151,22 @@ export function unpackDeltas(page: Uint8Array, from: number, into: Int32Array): 
     const [minLow, minHigh] = reader.signed();
     const widthsAt = reader.at;
     reader.at += miniblocks;
-    for (let miniblock = 0; miniblock < miniblocks && row < count; miniblock++) {
+    for (let miniblock = 0; miniblock < miniblocks && row < count; ) {
       const width = bytes[widthsAt + miniblock]!;
-      const until = Math.min(count, row + miniblockValues);
+      // Miniblocks of one width take one call.
+      let values = 0;
+      do values += miniblockValues;
+      while (
+        ++miniblock < miniblocks &&
+        row + values < count &&
+        bytes[widthsAt + miniblock] === width
+      );
+      const until = Math.min(count, row + values);
       assert(width <= 64, 'deltas have at most 64 bits');
       reader.requireBits((until - row) * width);
       const bit = (INPUT + reader.at) * 8;
       loops.addDeltas(bit, width, minLow, minHigh, output + row * 8, output + until * 8);
-      reader.at += (miniblockValues * width) / 8;
+      reader.at += (values * width) / 8;
       row = until;
     }
   }

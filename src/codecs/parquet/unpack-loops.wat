@@ -53,9 +53,18 @@
     (local $min i64) (local $mask i64) (local $sum i64) (local $delta i64)
     (local $byte i32) (local $shift i64)
     (local.set $min (call $join (local.get $minLow) (local.get $minHigh)))
-    (if (local.get $width) (then (local.set $mask
-      (i64.shr_u (i64.const -1) (i64.extend_i32_u (i32.sub (i32.const 64) (local.get $width)))))))
     (local.set $sum (i64.load (i32.sub (local.get $to) (i32.const 8))))
+    ;; Regular times have deltas without any bits.
+    (if (i32.eqz (local.get $width)) (then
+      (loop $regular
+        (i64.store (local.get $to) (local.tee $sum (i64.add (local.get $sum) (local.get $min))))
+        (i64.store offset=8 (local.get $to)
+          (local.tee $sum (i64.add (local.get $sum) (local.get $min))))
+        (local.set $to (i32.add (local.get $to) (i32.const 16)))
+        (br_if $regular (i32.lt_u (local.get $to) (local.get $end))))
+      (return)))
+    (local.set $mask
+      (i64.shr_u (i64.const -1) (i64.extend_i32_u (i32.sub (i32.const 64) (local.get $width)))))
     (loop $next
       (local.set $byte (i32.shr_u (local.get $bit) (i32.const 3)))
       (local.set $shift (i64.extend_i32_u (i32.and (local.get $bit) (i32.const 7))))

@@ -10,6 +10,7 @@ import {
   SliceRows,
 } from '../../scan/api.ts';
 import { ABSENT, NEXT_TO_ABSENT, type Samples } from '../samples.ts';
+import { copyTimes, msAt } from './milliseconds.ts';
 import { isStaleColumn, storedColumnsOf, type ValueColumn } from './table-metrics.ts';
 
 export interface Piece {
@@ -26,50 +27,19 @@ export const PIECE_BYTES = 100;
 /** The unused cells that a copied piece may have. */
 const SPARE_CELLS_MAX = 1024;
 
-/** 2^32 nanoseconds are this many milliseconds, and this many more nanoseconds. */
-const LIMB_MS = 4294;
-const LIMB_NANOS = 967_296;
-
 /** The halves of the times of one slice. */
 const NANOS = new Int32Array(2 * CHUNK_ROWS_MAX);
 
-/** Times are rounded down to milliseconds. */
-function msAt(halves: Int32Array, row: number): number {
-  const high = halves[2 * row + 1]!;
-  return high * LIMB_MS + Math.floor((high * LIMB_NANOS + (halves[2 * row]! >>> 0)) / 1e6);
-}
-
-/** While the interval stays the same whole number of milliseconds, an addition spares the division. */
-function copyTimes(halves: Int32Array, from: number, until: number, { times, count }: Samples) {
-  let low = 0;
-  let high = 0;
-  let stepLow = 0;
-  let stepHigh = 0;
-  let ms = 0;
-  let stepMs = 0;
-  for (let row = from, at = count; row < until; row++, at++) {
-    const nextLow = halves[2 * row]!;
-    const nextHigh = halves[2 * row + 1]!;
-    const byLow = (nextLow - low) | 0;
-    const byHigh = (nextHigh - high - Number(nextLow >>> 0 < low >>> 0)) | 0;
-    if (byLow === stepLow && byHigh === stepHigh) ms += stepMs;
-    else {
-      const nextMs = msAt(halves, row);
-      if (Math.imul(nextMs - ms, 1e6) === byLow) {
-        stepLow = byLow;
-        stepHigh = byHigh;
-        stepMs = nextMs - ms;
-      }
-      ms = nextMs;
-    }
-    times[at] = ms;
-    low = nextLow;
-    high = nextHigh;
-  }
-}
+const ABSENT_BYTES = Buffer.from(Float64Array.of(ABSENT).buffer);
+/** From this many values on, a search for bytes is faster than one for a number. */
+const SEARCHED_BYTES_ROWS_MIN = 256;
 
 function copyDoubles(doubles: Float64Array, lane: Float64Array, at: number): void {
   lane.set(doubles, at);
+  const isClear =
+    doubles.length >= SEARCHED_BYTES_ROWS_MIN &&
+    !Buffer.from(doubles.buffer, doubles.byteOffset, doubles.byteLength).includes(ABSENT_BYTES);
+  if (isClear) return;
   for (let row = doubles.indexOf(ABSENT); row >= 0; row = doubles.indexOf(ABSENT, row + 1))
     lane[at + row] = NEXT_TO_ABSENT;
 }
@@ -82,7 +52,10 @@ function addRows(
   isValid?: (row: number) => boolean,
 ): void {
   const { count, values, lanes } = samples;
-  if (isStaleColumn(column)) values.fill(ABSENT, count, count + rows);
+  if (isStaleColumn(column)) {
+    values.fill(ABSENT, count, count + rows);
+    samples.mayHaveAbsent = true;
+  }
   if (column.companions === undefined) lanes[2]?.fill(1, count, count + rows);
   samples.count += rows;
   if (isValid) samples.keep(count, (at) => isValid(at - count));
@@ -177,30 +150,51 @@ export class TilePiece implements Piece {
   }
 }
 
-/** Returns the rows of a series in an object. It can be read once, and before those of later series. */
-export function objectPiece(
-  cursor: ObjectCursor,
-  { rows, stretches }: Omit<PlacedSeries, 'definition'>,
-  column: ValueColumn,
-  [startMs, untilMs]: MsRange,
-): Piece {
-  const appendTo = (samples: Samples): void => {
-    for (const stretch of stretches) {
-      cursor.read(stretch, ([times, ...vectors], first, end) => {
-        const { cells32 } = viewOf(times, 'bigint');
-        let [from, until] = [first, end];
-        while (from < until && msAt(cells32, from) < startMs) from++;
-        while (from < until && msAt(cells32, until - 1) >= untilMs) until--;
-        copyTimes(cells32, from, until, samples);
-        for (const [at, vector] of vectors.entries())
-          copyDoubles(doublesOf(vector, from, until), samples.lanes[1 + at]!, samples.count);
-        const values = vectors[0]!;
-        const isValid = values.allValid ? undefined : (row: number) => !values.isNull(from + row);
-        addRows(samples, until - from, column, isValid);
-      });
-    }
-  };
-  return { startMs, rows, bytes: 0, appendTo };
+/** The rows of a series in an object. It can be read once, and before those of later series. */
+export class ObjectPiece implements Piece {
+  readonly startMs: number;
+  readonly rows: number;
+  readonly bytes = 0;
+  readonly #untilMs: number;
+  readonly #cursor: ObjectCursor;
+  readonly #stretches: PlacedSeries['stretches'];
+  readonly #column: ValueColumn;
+
+  constructor(
+    cursor: ObjectCursor,
+    { rows, stretches }: Omit<PlacedSeries, 'definition'>,
+    column: ValueColumn,
+    times: MsRange,
+  ) {
+    this.startMs = times[0];
+    this.rows = rows;
+    this.#untilMs = times[1];
+    this.#cursor = cursor;
+    this.#stretches = stretches;
+    this.#column = column;
+  }
+
+  appendTo(samples: Samples): void {
+    for (const stretch of this.#stretches)
+      this.#cursor.read(stretch, (vectors, from, until) =>
+        this.#append(vectors, from, until, samples),
+      );
+  }
+
+  /** The first vector has the times, and each of the others one lane. */
+  #append(vectors: readonly VectorView[], first: number, end: number, samples: Samples): void {
+    const { cells32 } = viewOf(vectors[0]!, 'bigint');
+    let from = first;
+    let until = end;
+    while (from < until && msAt(cells32, from) < this.startMs) from++;
+    while (from < until && msAt(cells32, until - 1) >= this.#untilMs) until--;
+    copyTimes(cells32, from, until, samples);
+    for (let lane = 1; lane < vectors.length; lane++)
+      copyDoubles(doublesOf(vectors[lane]!, from, until), samples.lanes[lane]!, samples.count);
+    const values = vectors[1]!;
+    const isValid = values.allValid ? undefined : (row: number) => !values.isNull(from + row);
+    addRows(samples, until - from, this.#column, isValid);
+  }
 }
 
 function doublesOf(vector: VectorView, from: number, until: number): Float64Array {
@@ -219,9 +213,11 @@ export class CopiedPiece implements Piece {
   readonly rows: number;
   readonly bytes: number;
   readonly #cells: Float64Array;
+  readonly #mayHaveAbsent: boolean;
 
   /** It takes over the memory of `spent` if that fits, because allocating costs more than copying. */
-  constructor({ lanes, times, count }: Samples, from: number, spent?: Piece) {
+  constructor({ lanes, times, count, mayHaveAbsent }: Samples, from: number, spent?: Piece) {
+    this.#mayHaveAbsent = mayHaveAbsent;
     this.startMs = times[from]!;
     this.rows = count - from;
     const cells = lanes.length * this.rows;
@@ -229,14 +225,15 @@ export class CopiedPiece implements Piece {
     const fits = spare && cells <= spare.length && spare.length <= cells + SPARE_CELLS_MAX;
     this.#cells = fits ? spare : new Float64Array(cells);
     this.bytes = 2 * PIECE_BYTES + this.#cells.byteLength;
-    for (const [at, lane] of lanes.entries())
-      this.#cells.set(lane.subarray(from, count), at * this.rows);
+    for (let at = 0; at < lanes.length; at++)
+      this.#cells.set(lanes[at]!.subarray(from, count), at * this.rows);
   }
 
   appendTo(samples: Samples): void {
     const { rows } = this;
-    for (const [at, lane] of samples.lanes.entries())
-      lane.set(this.#cells.subarray(at * rows, (at + 1) * rows), samples.count);
+    for (let at = 0; at < samples.lanes.length; at++)
+      samples.lanes[at]!.set(this.#cells.subarray(at * rows, (at + 1) * rows), samples.count);
+    samples.mayHaveAbsent ||= this.#mayHaveAbsent;
     samples.extend(samples.count + rows);
   }
 }
@@ -244,9 +241,14 @@ export class CopiedPiece implements Piece {
 /** Replaces the samples by those of the pieces, which it sorts. */
 export function readPieces(pieces: Piece[], samples: Samples, lanes: number): void {
   let rows = 0;
-  for (const piece of pieces) rows += piece.rows;
+  let isSorted = true;
+  for (let at = 0; at < pieces.length; at++) {
+    rows += pieces[at]!.rows;
+    isSorted &&= at === 0 || pieces[at - 1]!.startMs <= pieces[at]!.startMs;
+  }
   samples.clear(rows, lanes);
-  if (pieces.length > 1) pieces.sort((a, b) => a.startMs - b.startMs);
+  samples.mayHaveAbsent = false;
+  if (!isSorted) pieces.sort((a, b) => a.startMs - b.startMs);
   for (const piece of pieces) piece.appendTo(samples);
   samples.finish();
 }

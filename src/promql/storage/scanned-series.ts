@@ -21,7 +21,7 @@ import { type Budget, SAMPLE_BYTES, SERIES_WORK } from '../budget.ts';
 import { type Labels, labelValue, withLabel } from '../labels.ts';
 import { labelsTest } from '../matchers.ts';
 import type { MetricsTask, SeriesScan } from '../task.ts';
-import { objectPiece, type Piece, SliceViews, TileColumn, TilePiece } from './pieces.ts';
+import { ObjectPiece, type Piece, SliceViews, TileColumn, TilePiece } from './pieces.ts';
 import { sealedLabels, storedLabels } from './stored-labels.ts';
 import { storedColumnsOf, type ValueColumn } from './table-metrics.ts';
 
@@ -177,7 +177,7 @@ export class ScannedSeries {
         filesOf(thread, this.#reading),
         async (cursor) => {
           for (const entry of own) {
-            await visit(entry.series, objectPiece(cursor, entry, column, times));
+            await visit(entry.series, new ObjectPiece(cursor, entry, column, times));
             if (meter) meter.rows += entry.rows;
             if (meter) meter.bytes += entry.rows * SAMPLE_BYTES;
             if (budget.spend(SERIES_WORK + entry.rows)) await budget.pause();

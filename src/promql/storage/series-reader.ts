@@ -168,15 +168,11 @@ class SeriesReader {
     return this.#advance(series, pieces);
   }
 
-  async #advance(series: StoredSeries, pieces: Piece[]): Promise<void> {
-    const untilMs = series.awaited.reduce((a, b) => Math.min(a, b), this.#unannouncedMs);
+  async #advance(series: StoredSeries, received: Piece[]): Promise<void> {
+    let untilMs = this.#unannouncedMs;
+    for (const ms of series.awaited) untilMs = Math.min(untilMs, ms);
     const advance = untilMs > series.need.dueMs ? this.#user.advance : undefined;
-    if (advance !== undefined) {
-      const earlier = series.pieces.filter(({ startMs }) => startMs < untilMs);
-      series.pieces = series.pieces.filter(({ startMs }) => startMs >= untilMs);
-      this.#hold(-sumOf(earlier, ({ bytes }) => bytes));
-      pieces.unshift(...earlier);
-    }
+    const pieces = advance ? this.#takeBefore(series, untilMs).concat(received) : received;
     const samples = this.#samplesOf(pieces);
     if (samples.count === 0) return;
     if (advance !== undefined) {
@@ -185,6 +181,18 @@ class SeriesReader {
     }
     const first = samples.after(series.need.afterMs);
     if (first < samples.count) this.#keep(series, new CopiedPiece(samples, first, pieces[0]));
+  }
+
+  /** Removes the pieces that begin before a time from those that the series keeps. */
+  #takeBefore({ pieces }: StoredSeries, untilMs: number): Piece[] {
+    const earlier = pieces.filter(({ startMs }) => startMs < untilMs);
+    let kept = 0;
+    for (const piece of pieces) {
+      if (piece.startMs < untilMs) this.#hold(-piece.bytes);
+      else pieces[kept++] = piece;
+    }
+    pieces.length = kept;
+    return earlier;
   }
 
   /** Passes on the series that recent objects did not have, and forgets those that have ended. */

@@ -147,16 +147,17 @@ function summedSeries(
   const texts = object.dimensions.map(({ id, name }) => {
     return { id, name, textIn: textOf(dimensions.get(id)) };
   });
-  return Array.from(counts, ([at, count]) => ({
-    definition: {
-      dimensions: texts.flatMap(({ id, name, textIn }) => {
-        const value = textIn(at);
-        return value === undefined ? [] : [{ id, name, value }];
-      }),
-      measureName: assertDefined(measureNameOf(at), 'a measure name'),
-    },
-    rows: count,
-  }));
+  const series: SealedSeries[] = [];
+  for (const [at, rows] of counts) {
+    const own = [];
+    for (const { id, name, textIn } of texts) {
+      const value = textIn(at);
+      if (value !== undefined) own.push({ id, name, value });
+    }
+    const measureName = assertDefined(measureNameOf(at), 'a measure name');
+    series.push({ definition: { dimensions: own, measureName }, rows });
+  }
+  return series;
 }
 
 /** Returns a function that looks up the string value of a series in a column. */

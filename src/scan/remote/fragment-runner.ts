@@ -254,6 +254,10 @@ export class FragmentRunner {
     pinObject?: PinObject,
   ): Promise<FragmentResult | undefined> {
     const { clock, metrics } = this.#options;
+    // The PromQL of a local query yields to other statements, as the query itself would. Small
+    // fragments must not wait for it.
+    if (fragment.kind === 'subplan' && 'task' in fragment.program && fragment.reader === undefined)
+      return permits.run(() => this.#options.read(fragment, signal, pinObject));
     const run = () => {
       const queuedMs = clock.elapsedMs();
       return this.#threads.run(async () => {

@@ -112,7 +112,10 @@ class Attempts {
     return {
       reads: readsOf(planned, tables, deps),
       lookUp: () => {
-        const tiles = deps.sharing && deps.magnetic.manifests.view(deps.catalog.state.tiles);
+        const mayDivide = deps.sharing || (deps.readers && planned.metrics?.length);
+        const tiles = mayDivide
+          ? deps.magnetic.manifests.view(deps.catalog.state.tiles)
+          : undefined;
         const sampling = tiles && deps.keySamples?.of(planned, tables, tiles, deps);
         const lookingUp = lookUp(planned, tables, deps)?.then((found) => {
           this.lookups = found;

@@ -116,6 +116,7 @@ export class StatementPreparer {
     this.#options = options;
     const { shared, workerPool, groupsBytesMax, thresholds = THRESHOLDS } = options;
     const { planCache } = this;
+    const readHere = shared?.others.readHere ?? options.readFragments;
     options.memoryBudget?.add(cacheInHeap('plan_cache', planCache));
     this.#deps = {
       ...options,
@@ -131,11 +132,9 @@ export class StatementPreparer {
       signal: undefined,
       forms: planCache,
       plans: options.metrics.plans,
-      readsFragments: shared !== undefined || options.readFragments !== undefined,
-      ...(shared && {
-        sharing: shared.sharing,
-        keySamples: new KeySamples(shared.others.readHere),
-      }),
+      readsFragments: readHere !== undefined,
+      ...(shared && { sharing: shared.sharing }),
+      ...(readHere && { keySamples: new KeySamples(readHere) }),
       thresholds,
       readers: groupsBytesMax ? { threads: workerPool.workers, groupsBytesMax } : undefined,
     };

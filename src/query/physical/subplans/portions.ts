@@ -111,6 +111,7 @@ export function portionsByKey(
   scans: readonly DividedScan[],
   keyOf: (scan: DividedScan) => ObjectKey,
   resources: Resources,
+  rows: 'held' | 'streamed' = 'held',
 ): readonly Portion[] {
   const { thresholds, engineBytesMax = Infinity } = resources;
   const sharing = assertDefined(resources.sharing, 'other processes');
@@ -118,7 +119,8 @@ export function portionsByKey(
   const cellsMax = Math.max(COSTS.subplanCellsMin, bytesMax / COSTS.subplanCellBytes);
   const all = sumOf(scans, ({ objects, scanned }) => cellsOf(objects, scanned));
   const readers = readersFor(all, sharing) || 1;
-  const count = Math.min(SUBPLANS_MAX, readers * Math.ceil(all / cellsMax / readers));
+  const turns = rows === 'held' ? Math.ceil(all / cellsMax / readers) : 1;
+  const count = Math.min(SUBPLANS_MAX, readers * turns);
   const largest = scans[0]!;
   const portions = [...intervalsOf(largest.objects, keyOf(largest), count), null].map(
     (interval) => {

@@ -1,5 +1,11 @@
-/** Has other processes compute the large aggregations of a PromQL query, each for some series. */
+/**
+ * Has other processes, or else the threads of this one, compute the large aggregations of a PromQL
+ * query, each for some series.
+ */
+import { sumOf } from '../../../base/arithmetic.ts';
 import {
+  cachedBytes,
+  columnsIn,
   NO_FILTER,
   rowsOf,
   type Scan,
@@ -12,6 +18,7 @@ import type { KeyInterval } from '../../plan/api.ts';
 import { sharingOf } from '../choose/shared-objects.ts';
 import type { LogicalQuery, Resources } from '../choose/statistics.ts';
 import type { PlannedMetrics, SeriesScanPlan } from '../plan-metrics.ts';
+import { requestedRows } from '../rules/requested-rows.ts';
 import { ScanSplits } from '../scan-splits.ts';
 import { ScannedTable } from '../scanned-table.ts';
 import { leadingDimension, type SizedScan } from './choose-cut.ts';
@@ -35,10 +42,35 @@ export function dividedSelection(
     const [largest] = scans
       .filter(({ scanned }) => plans.some(({ plan }) => plan.scan === scanned.plan.scan))
       .sort(largestFirst);
-    const id = largest && keyOf(largest, plans, resources);
+    const id = largest && keyOf(largest, plans, withThreads(largest, resources) ?? resources);
     if (largest && id !== undefined) return { largest, id };
   }
   return undefined;
+}
+
+/**
+ * Returns resources in which the idle threads of this process stand for other processes, if it has
+ * none. That pays for objects that will never be cached, unless the scan needs so few of their rows
+ * that finding them is most of the work.
+ */
+function withThreads({ scanned, objects }: SizedScan, resources: Resources): Resources | undefined {
+  const { readers, objectCache, thresholds } = resources;
+  if (!readers || readers.threads < 2 || sharingOf(objects, scanned, resources)) return undefined;
+  const { request, table, measures } = scanned;
+  const bytes = sumOf(objects, (each) =>
+    cachedBytes({ rows: each.rows, columns: columnsIn(each, measures) }),
+  );
+  if (bytes <= (objectCache?.bytesMax ?? 0)) return undefined;
+  const requested = sumOf(objects, (object) => {
+    const names = object.measureNames?.length ?? table.schema.measures.size;
+    const share = Math.min(1, (request.measureNames?.length ?? names) / names);
+    return share * requestedRows(object, request);
+  });
+  if (requested < rowsOf(objects) * thresholds.dividedShareMin) return undefined;
+  const names = Array.from({ length: readers.threads }, (_, at) => `${at}`);
+  const { groupsBytesMax } = readers;
+  const cellsMax = thresholds.dividedCellsMin;
+  return { ...resources, sharing: { readers: () => names, cellsMax, groupsBytesMax } };
 }
 
 function largestFirst(a: SizedScan, b: SizedScan): number {
@@ -66,7 +98,7 @@ function keyOf(scan: SizedScan, plans: readonly SeriesScanPlan[], resources: Res
 export function sentSelection(
   planned: PlannedMetrics,
   selector: number,
-  { query, statistics, choices, resources }: Choosing,
+  { query, statistics, choices, resources: given }: Choosing,
 ): readonly SeriesScan[] | undefined {
   const { keySample: sample } = statistics;
   const root = sample && aggregationsOf(planned).get(selector);
@@ -76,6 +108,8 @@ export function sentSelection(
     choices.open(new ScannedTable(plan, query.lookup, query.nowNanos)),
   );
   const scans = open.map(dividedScan).sort(largestFirst);
+  const local = scans[0] && !given.hasManyGroups ? withThreads(scans[0], given) : undefined;
+  const resources = local ?? given;
   const keyId = areWorthSending(open, resources) ? keyOf(scans[0]!, plans, resources) : undefined;
   if (keyId === undefined) return undefined;
   const tableOf = ({ scanned }: SizedScan) => statistics.table(scanned.table.id);
@@ -93,7 +127,8 @@ export function sentSelection(
     waitingBytesMax: resources.thresholds.waitingSampleBytesMax,
   };
   const { groupsBytesMax } = resources.sharing!;
-  const portions = portionsByKey(scans, (scan) => ({ id: idIn(scan), sample }), resources);
+  const keyIn = (scan: SizedScan) => ({ id: idIn(scan), sample });
+  const portions = portionsByKey(scans, keyIn, resources, 'streamed');
   const subplans = portions.map((portion): Subtree => {
     const inputs = scans.map((scan): Scan => {
       const { scan: scanId, seriesFilters: own = [] } = scan.scanned.plan;
@@ -104,12 +139,15 @@ export function sentSelection(
       const splits = sentSplits(all, scan, portion, idIn(scan));
       return { kind: 'scan', scanId, splits, filter: { ...NO_FILTER, seriesFilters }, columns: [] };
     });
-    return { kind: 'subplan', program: { task }, inputs, groupsBytesMax, reader: portion.reader };
+    const reader = local ? undefined : portion.reader;
+    return { kind: 'subplan', program: { task }, inputs, groupsBytesMax, reader };
   });
   query.fastPaths.recordUse('subplans');
   const { scan: scanId } = plans[0]!.plan;
   const idle: Scan = { kind: 'scan', scanId, splits: [], filter: NO_FILTER, columns: [] };
-  return [{ ...task.scans[0]!, input: withExchange(idle, 'processes', subplans) }];
+  return [
+    { ...task.scans[0]!, input: withExchange(idle, local ? 'threads' : 'processes', subplans) },
+  ];
 }
 
 /** An empty label is the same as none. */
