@@ -45,6 +45,8 @@ export class CatalogBarrier {
   readonly #disposers: readonly (() => void)[];
   /** The last time this member was known to have every acknowledged change. */
   #currentMs = Number.NEGATIVE_INFINITY;
+  #early: Promise<void> | undefined;
+  #isStopped = false;
 
   constructor(options: CatalogBarrierOptions) {
     this.#options = options;
@@ -56,12 +58,15 @@ export class CatalogBarrier {
       }),
       bus.watch(MEMBER_ROLE, ({ member }) => {
         // The first heartbeat after a gap does not prove that nothing changed during the gap.
-        if (member !== members.self.name && this.#isCurrent) this.#currentMs = clock.elapsedMs();
+        if (member === members.self.name) return;
+        if (this.#isCurrent) this.#currentMs = clock.elapsedMs();
+        else this.#catchUpEarly();
       }),
     ];
   }
 
   stop(): void {
+    this.#isStopped = true;
     for (const end of this.#disposers) end();
   }
 
@@ -82,6 +87,20 @@ export class CatalogBarrier {
 
   get #isCurrent(): boolean {
     return this.#options.clock.elapsedMs() - this.#currentMs < UNHEARD_MS_MAX;
+  }
+
+  /**
+   * The metadata log may have lost its leader by the time of the next query. This first lets the
+   * others hear of this member again, so that their barriers include it.
+   */
+  #catchUpEarly(): void {
+    this.#early ??= this.#options.timers
+      .sleep(2 * MEMBER_HEARTBEAT_MS)
+      .then(() => (this.#isStopped ? undefined : this.untilCurrent()))
+      .catch(() => {})
+      .finally(() => {
+        this.#early = undefined;
+      });
   }
 
   async #catchUp(): Promise<void> {

@@ -114,6 +114,20 @@ it('lets a member that was silent read what others have recorded meanwhile', asy
   for (const each of [barrier, catalogBarrier, ...members]) each.stop();
 });
 
+it('catches up after a silence without waiting for a query', async () => {
+  const bus = new InProcessBus(systemTimers);
+  const catalog = { catchUp: async () => {} } as unknown as Catalog;
+  const deps = { bus, catalog, clock: systemClock, timers: systemTimers };
+  const members = ['silent', 'other'].map((name) => {
+    const self = { name, zone: name, url: '' };
+    return new Members({ ...deps, self, owned: () => new Map(), held: () => [] });
+  });
+  const barrier = new CatalogBarrier({ ...deps, members: members[0]! });
+  const catchUp = vi.spyOn(catalog, 'catchUp');
+  await vi.waitFor(() => expect(catchUp).toHaveBeenCalled(), { timeout: 10_000 });
+  for (const each of [barrier, ...members]) each.stop();
+});
+
 const ADDED = 1 as ShardId;
 
 /** Returns the barriers of the owners of the first and of an added shard, and of a third member. */

@@ -26,6 +26,7 @@
 
 import type { ShardId } from '../base/brand.ts';
 import {
+  MEMBER_HEARTBEAT_MS,
   MEMBER_SILENCE_MS,
   SHARD_HELD_MS,
   SHARD_MOVE_AFTER_MS,
@@ -56,6 +57,9 @@ import { membersFor } from './roles.ts';
  * restarts.
  */
 const LEADER_WATCH_MS = 2000;
+
+/** A member that was cut off has heard all live members after this time. */
+const HEARING_MS = 3 * MEMBER_HEARTBEAT_MS;
 
 /** Retry interval while a shard's WAL is lost, which requires operator intervention. */
 const LOST_RETRY_MS = 30_000;
@@ -89,6 +93,8 @@ export class ShardController {
   #metadataZone: string | undefined;
   /** The current candidates for ownership, and when that set last changed. */
   #present = { names: '', sinceMs: 0 };
+  /** When this member last heard no other one, which more often means that it is cut off. */
+  #aloneMs = Number.NEGATIVE_INFINITY;
   #isStopped = false;
 
   constructor(options: ShardControllerOptions) {
@@ -158,6 +164,7 @@ export class ShardController {
     const { members, memory, catalog, clock } = this.#options;
     // Until the first heartbeats arrive, every shard would appear to have no owner.
     if (clock.elapsedMs() - this.#startMs < MEMBER_SILENCE_MS) return;
+    if (members.present.length === 1 && members.known.length > 0) this.#aloneMs = clock.elapsedMs();
     const requested = this.#shardsToTakeOver();
     for (const shard of allShards(catalog.state)) {
       const isOurs = catalog.state.owners.get(shard) === members.self.name;
@@ -277,6 +284,9 @@ export class ShardController {
   async #takeOver(shard: ShardId): Promise<void> {
     const { logs, logName, members, catalog, memory, clock, logger, isAnnounced } = this.#options;
     await catalog.catchUp();
+    // The metadata may arrive before the heartbeats of the new owner.
+    if (clock.elapsedMs() - this.#aloneMs < HEARING_MS)
+      await this.#options.timers.sleep(HEARING_MS);
     if (!(await isAnnounced(shard))) return;
     const startMs = clock.elapsedMs();
     const writer = members.self.name;

@@ -102,7 +102,11 @@ export async function clusterStorage(options: ClusterStorageOptions): Promise<St
   const ofLogs = { space, zone, keptFrom, acceptLoss, observer: ownObserver };
   const logs = new JetStreamLogs({ connection, ...ofLogs });
   const metadataName = `${space}-${METADATA_LOG}`;
-  const metadataLog = { name: metadataName, keptFrom: () => keptFrom(METADATA_LOG) };
+  const metadataLog = {
+    name: metadataName,
+    keptFrom: () => keptFrom(METADATA_LOG),
+    ...(observer.gap && { onGap: observer.gap }),
+  };
   const openMetadataLog = () =>
     openGuardedStream(connection, metadataLog).catch((error) => explain(error, state));
   const fetchServers = () => guardedStreamServers(connection, metadataName);

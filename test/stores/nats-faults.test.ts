@@ -182,6 +182,23 @@ describe('a bus on NATS', () => {
   });
 });
 
+describe('the metadata log on JetStream', () => {
+  it('asks another leader for a missing message, and reports the first', async () => {
+    const [connection, name, reported] = [await servers.connect(), 'gap-metadata', new Set()];
+    const log = await openGuardedStream(connection, { name });
+    for (const at of [0, 1, 2]) await log.appendAt(at as LogIndex, Uint8Array.of(at));
+    await connection.request(`$JS.API.STREAM.MSG.DELETE.tessera-${name}`, '{"seq":2}', {
+      timeout: APPEND_MS_MAX,
+    });
+    const onGap = (_: string, server?: string) => reported.add(server);
+    // All replicas lack the message, so it fails when its connection is closed.
+    const opening = openGuardedStream(connection, { name, onGap }).catch((error) => error);
+    await vi.waitFor(() => expect(reported.size).toBeGreaterThan(1), { timeout: 25_000 });
+    await connection.close();
+    expect(await opening).toBeInstanceOf(Error);
+  });
+});
+
 describe('the end of a stream', () => {
   it('is not taken from a server that has missed the latest messages', async () => {
     const name = 'tessera-end';

@@ -7,7 +7,7 @@
  * replicas do not always agree on which messages were rejected (docs/decisions, 0011).
  *
  * For the same reason, a replica may hold a message that the others never accepted. Readers detect
- * this divergence and make that replica step down as leader.
+ * this divergence and make that replica step down as leader. So they do if it has lost a message.
  *
  *   append    publish until acknowledged, read all earlier messages, then check whether this
  *             one became the entry
@@ -60,6 +60,8 @@ const AFTER = 'Tessera-After';
 const LEADERS_TRIED_MAX = 6;
 /** Typical duration of a leader election. */
 const LEADER_CHANGE_MS = 500;
+/** A leader that lacks one of its messages for this long has lost part of a file. */
+const GAP_MS = 1000;
 /** Concurrent message fetches during a bulk read, chosen for the best throughput. */
 const READ_AHEAD = 16;
 /** Maximum number of republished messages buffered while earlier ones are missing. */
@@ -80,6 +82,8 @@ export interface GuardedStreamOptions {
   readonly keptRecords?: number;
   /** Entries from this index on are not truncated, because they are not backed up yet. */
   readonly keptFrom?: () => number;
+  /** Called with the server whose replica lacks a message. */
+  readonly onGap?: (stream: string, server: string | undefined) => void;
 }
 
 /** Creates the stream if it is new, and reads it. */
@@ -93,8 +97,9 @@ export async function openGuardedStream(
     name,
     keptRecords = METADATA_KEPT_RECORDS,
     keptFrom = () => Number.POSITIVE_INFINITY,
+    onGap = () => {},
   } = options;
-  const deps = { connection, manager, name, keptRecords, keptFrom };
+  const deps = { connection, manager, name, keptRecords, keptFrom, onGap };
   for (let tries = 1; ; tries++) {
     const stream = new GuardedStream(deps);
     try {
@@ -135,6 +140,7 @@ class GuardedStream implements GuardedLog {
   /** Republished messages by sequence, buffered to avoid fetching them. */
   readonly #buffered = new Map<number, StreamMessage>();
   readonly #reads = new SerialQueue();
+  #election: Promise<void> | undefined;
   #wake = () => {};
   #appends = 0;
   /** Duration of this process's last append, if it became the entry. */
@@ -310,12 +316,32 @@ class GuardedStream implements GuardedLog {
   /** Fetches a message. Throws LogTrimmed if it has been truncated. */
   async #message(sequence: number): Promise<StreamMessage> {
     const { manager } = this.#deps;
+    let missedMs: number | undefined;
     return await retryJetStream(`read ${this.#stream}`, async () => {
       const message = await manager.streams.getMessage(this.#stream, { seq: sequence });
       if (message !== null) return decode(sequence, message.header, message.data);
-      if ((await this.#state()).first_seq <= sequence) return 'not yet';
-      throw new LogTrimmed(`message ${sequence} of ${this.#stream} has been trimmed away`);
+      const { first_seq: first, last_seq: last } = await this.#state();
+      if (sequence < first)
+        throw new LogTrimmed(`message ${sequence} of ${this.#stream} has been trimmed away`);
+      if (sequence <= last) missedMs ??= systemClock.elapsedMs();
+      if (missedMs !== undefined && systemClock.elapsedMs() - missedMs > GAP_MS) {
+        missedMs = undefined;
+        await this.#avoidGap();
+      }
+      return 'not yet';
     });
+  }
+
+  /** Has another replica lead, once for all the reads that have met the gap. */
+  #avoidGap(): Promise<void> {
+    const { connection, name, onGap } = this.#deps;
+    this.#election ??= guardedStreamServers(connection, name)
+      .then(({ leader }) => onGap(this.#stream, leader))
+      .then(() => this.changeLeader())
+      .finally(() => {
+        this.#election = undefined;
+      });
+    return this.#election;
   }
 
   async #state(): Promise<StreamState> {

@@ -30,6 +30,8 @@ const NANOS_PER_MS = 1e6;
  */
 const RESPONSE_MS_MIN = 250;
 const RESPONSE_MS_MAX = 1000;
+/** The interval of a leader's heartbeats. */
+const HEARD_MS_MAX = 1000;
 const STREAM_NOT_FOUND = 10059;
 const STREAM_NAME_IN_USE = 10058;
 
@@ -98,6 +100,8 @@ export interface StreamServers {
   readonly leader: string | undefined;
   /** Servers that could take over at once. */
   readonly ready: readonly string[];
+  /** Those of them that have answered within the last second. */
+  readonly heard?: readonly string[];
   /** Servers that are offline or lagging. */
   readonly behind: readonly string[];
 }
@@ -108,6 +112,9 @@ export function serversOf(stream: StreamInfo | undefined): StreamServers {
   return {
     leader,
     ready: replicas.filter(isReady).map(({ name }) => name),
+    heard: replicas
+      .filter((replica) => isReady(replica) && replica.active < HEARD_MS_MAX * NANOS_PER_MS)
+      .map(({ name }) => name),
     behind: replicas.filter((replica) => !isReady(replica)).map(({ name }) => name),
   };
 }

@@ -33,6 +33,7 @@ import type { Lane, LaneView, StoredMessage } from './jetstream-lane.ts';
 import type { RepublishingLane } from './jetstream-lane-cache.ts';
 import { LogCorruption, type LogObserver } from './log.ts';
 
+const BAD_REQUEST = 10003;
 const STREAM_NOT_FOUND = 10059;
 /** Time after which a slow read is taken as a sign that the stream may not exist. */
 const MISSING_MS = 200;
@@ -44,9 +45,12 @@ const ELECTION_MS = 1000;
 
 type Query = { seq: number; next_by_subj: string } | { last_by_subj: string };
 
-interface PublishAck {
+interface ApiReply {
+  readonly error?: { readonly description: string; readonly err_code?: number };
+}
+
+interface PublishAck extends ApiReply {
   readonly seq?: number;
-  readonly error?: { readonly description: string };
 }
 
 export interface StreamLaneOptions {
@@ -143,9 +147,16 @@ export class StreamLane implements Lane, RepublishingLane {
     return serversOf(await this.#info());
   }
 
-  /** Makes the leader step down in favour of any other server. */
-  async changeLeader(): Promise<void> {
-    await this.#connection.request(`$JS.API.STREAM.LEADER.STEPDOWN.${this.name}`);
+  /** Makes the leader step down, in favour of the preferred server if it can. */
+  async changeLeader(preferred?: string): Promise<void> {
+    const subject = `$JS.API.STREAM.LEADER.STEPDOWN.${this.name}`;
+    if (preferred !== undefined) {
+      const body = JSON.stringify({ placement: { preferred } });
+      const { error } = (await this.#connection.request(subject, body)).json<ApiReply>();
+      // Servers before 2.11 refuse any request that has a body.
+      if (error?.err_code !== BAD_REQUEST) return;
+    }
+    await this.#connection.request(subject);
   }
 
   get #subject(): string {
