@@ -42,7 +42,7 @@ export class Archiver {
   }
 
   get status(): BackupStatus {
-    const { index, clock } = this.#options;
+    const { index, clock, files } = this.#options;
     const sinceMs = Math.min(
       index.behindSinceMs ?? Number.POSITIVE_INFINITY,
       this.#unconfirmedSinceMs ?? Number.POSITIVE_INFINITY,
@@ -50,7 +50,7 @@ export class Archiver {
     // A lag of 0 promises that everything is restorable, so a write of this instant counts as 1.
     const lagMs = Number.isFinite(sinceMs) ? Math.max(1, clock.nowMs() - sinceMs) : 0;
     const { timeline, contents } = this.#session;
-    return { lagMs, error: this.#error, timeline, contents };
+    return { lagMs, error: this.#error ?? files?.omission, timeline, contents };
   }
 
   start(): void {

@@ -7,6 +7,7 @@ import { afterEach, expect, it } from 'vitest';
 import { seededRandom } from '../../test/support/seeded-random.ts';
 import { testSeed } from '../../test/support/test-seed.ts';
 import { assertDefined } from '../base/assert.ts';
+import { systemClock } from '../host/clock.ts';
 import { nodeDisk } from '../host/node-disk.ts';
 import { systemTimers } from '../host/timers.ts';
 import { FileCopies, filesAt, removeListings } from './file-copies.ts';
@@ -66,4 +67,19 @@ it(`has the files of each kept time, and nothing else (seed ${testSeed})`, async
   expect(await readFile(`${directory}/${[...files.keys()][0]}`, 'utf8')).toBe(
     [...files.values()][0],
   );
+});
+
+it('says which files it leaves out, for as long as there are too many', async () => {
+  const machine = { disk: nodeDisk, random, timers: systemTimers, clock: systemClock };
+  const place = { kind: 'folder', directory: `${root}/target`, passphrase: undefined } as const;
+  await mkdir(`${directory}/one`, { recursive: true });
+  const target = { ...(await openTarget(place, machine)), stagingDir: root };
+  const deps = { logger: { warn: () => {} }, onCopied: () => {} };
+  const copies = new FileCopies({ ...machine, ...deps, directory, filesMax: 2 });
+  for (const name of 'abc') await writeFile(`${directory}/one/${name}`, name);
+  await copies.copy(target, timeline);
+  expect(copies.omission).toMatch(/more than 2 files.* from one\/c on/);
+  await rm(`${directory}/one/a`);
+  await copies.copy(target, timeline);
+  expect(copies.omission).toBeUndefined();
 });

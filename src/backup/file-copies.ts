@@ -50,6 +50,8 @@ export interface FileCopiesOptions {
   readonly logger: Pick<Logger, 'warn'>;
   /** Called with the size of each file that was copied. */
   readonly onCopied: (bytes: number) => void;
+  /** The default is BACKUP_FILES_MAX. */
+  readonly filesMax?: number;
 }
 
 type Destination = Pick<Repository, 'objects' | 'stagingDir'>;
@@ -60,6 +62,8 @@ const UPLOADS = '.drafts';
 const NAME_BYTES = 12;
 
 export class FileCopies {
+  /** Says what the last scan has left out, if anything. */
+  omission: string | undefined;
   readonly #options: FileCopiesOptions;
   /** The newest listing, and the repository and timeline in which it is known to be intact. */
   #cached:
@@ -110,7 +114,7 @@ export class FileCopies {
   }
 
   async #scan(repository: Destination, timeline: string): Promise<void> {
-    const { clock, logger } = this.#options;
+    const { clock, logger, filesMax = BACKUP_FILES_MAX } = this.#options;
     if (this.#cached?.repository !== repository || this.#cached.timeline !== timeline) {
       const key = (await listKeys(repository.objects, listingsOf(timeline))).at(-1);
       this.#cached = { repository, timeline, key, files: await intactFiles(repository, timeline) };
@@ -120,12 +124,11 @@ export class FileCopies {
     const before = new Map(cached.files.map((file) => [file.path, file]));
     const files: CopiedFile[] = [];
     let isChanged = false;
+    let omission: string | undefined;
     for await (const found of this.#walk('')) {
-      if (files.length === BACKUP_FILES_MAX) {
-        logger.warn(
-          { limit: BACKUP_FILES_MAX },
-          'too many files in buckets; some are not backed up',
-        );
+      if (files.length === filesMax) {
+        logger.warn({ limit: filesMax }, 'too many files in buckets; some are not backed up');
+        omission = `the buckets have more than ${filesMax} files, so the backup lacks those from ${found.path} on`;
         break;
       }
       const old = before.get(found.path);
@@ -135,6 +138,7 @@ export class FileCopies {
       isChanged ||= !isSame;
       files.push(file);
     }
+    this.omission = omission;
     // A listing from the future would be missed by restores to the present time.
     isChanged ||= timeOfListing(cached.key ?? '') > atMs;
     if (!isChanged && files.length === before.size) return;

@@ -73,13 +73,15 @@ export async function createBackup(target: string, flags: CreateBackupFlags): Pr
     const source = isOfCluster(flags)
       ? await clusterSource(flags, { scratch, onCopied })
       : await directorySource(flags, { location, onCopied });
-    const { atMs, metadata, timeline } = await copy(source, { location, onCopied }).finally(
-      source.close,
-    );
+    const { atMs, metadata, timeline, omission } = await copy(source, {
+      location,
+      onCopied,
+    }).finally(source.close);
     const objects = `${countText(metadata.state.tiles.totals.objects, 'object')}, ${sizeText(bytes)} of them new`;
     await writeOut(
       `copied ${source.name} as of ${isoTime(atMs)}: ${objects}\n  timeline  ${timeline}\n`,
     );
+    if (omission !== undefined) throw new CommandError(EXIT.notBackedUp, omission);
   };
   await withExplanation(() => withTemporaryDirectory(create));
 }
@@ -87,7 +89,7 @@ export async function createBackup(target: string, flags: CreateBackupFlags): Pr
 function copy(
   { capture, copies, identity, writtenChains, bucketDirectory: directory }: Source,
   { location, onCopied }: Copied & { readonly location: BackupLocation },
-): Promise<SourceState & { readonly timeline: string }> {
+): Promise<SourceState & { readonly timeline: string; readonly omission: string | undefined }> {
   return writeTarget(location, async (target, stagingDir) => {
     const writer = { identity, hasData: true };
     const repository = await openRepository(target, {
@@ -99,6 +101,7 @@ function copy(
     return await withRetries(async () => {
       const source = await capture();
       const clock = { nowMs: () => source.atMs, elapsedMs: () => 0 };
+      let omission: string | undefined;
       const copyFiles = async (timeline: string): Promise<void> => {
         if (directory === undefined) return;
         const files = new FileCopies({
@@ -109,9 +112,11 @@ function copy(
           logger: quietLogger(),
         });
         await files.copy(repository, timeline);
+        omission = files.omission;
       };
       const options = { ...MACHINE, source, identity, writtenChains, copies, copyFiles };
-      return { ...source, timeline: await storeSnapshot(repository, options) };
+      const timeline = await storeSnapshot(repository, options);
+      return { ...source, timeline, omission };
     });
   });
 }
