@@ -86,10 +86,10 @@ export class BytesCache<Item> {
     return undefined;
   }
 
-  /** Keeps the item, unless its bytes are too long, and returns it. */
+  /** Keeps the item, unless its bytes are too long or the cache is full, and returns it. */
   remember(item: Item, view: DataView, at: number, end: number): Item {
     const length = end - at;
-    if (length > ENTRY_BYTES_MAX) return item;
+    if (length > ENTRY_BYTES_MAX || !this.#account.admits()) return item;
     const entry = this.#items.length;
     if (2 * entry >= this.#slots.length) this.#grow();
     const record = entry * ENTRY_INTS;

@@ -2,14 +2,20 @@
  * One limit in bytes for several caches. Any of them may use all of it, because a server usually
  * receives most of its writes through one protocol.
  *
- * When the limit is reached, all caches are emptied. Clients write their series in cycles, so a
- * working set that fits is never evicted, and one that does not fit would gain nothing from LRU.
- * With churn, the live series are decoded once more for each budget's worth of new ones.
+ * Clients write their series in cycles, so a working set that does not fit would gain nothing from
+ * LRU. Full caches therefore keep what they have, and admit nothing for a while. They are then all
+ * emptied, because their series may have ended.
  */
+
+/** The rest of the limit is for the items that have been admitted, and for what they refer to. */
+const FULL_SHARE = 0.95;
+/** Full caches refuse this many items for each one that they have admitted. */
+const REFUSALS_PER_ITEM = 8;
 
 export class CacheBudget {
   limitBytes: number;
   #usedBytes = 0;
+  #refusalsLeft = 0;
   /** The accounts of the caches that are not empty. */
   readonly #accounts = new Set<CacheAccount>();
 
@@ -25,6 +31,7 @@ export class CacheBudget {
   open(empty: () => void): CacheAccount {
     let charged = 0;
     const account: CacheAccount = {
+      admits: () => this.#admits(),
       charge: (bytes) => {
         if (charged === 0) this.#accounts.add(account);
         charged += bytes;
@@ -33,6 +40,7 @@ export class CacheBudget {
       },
       clear: () => {
         this.#accounts.delete(account);
+        if (charged > 0) this.#refusalsLeft *= 1 - charged / this.#usedBytes;
         this.#usedBytes -= charged;
         charged = 0;
         empty();
@@ -44,11 +52,23 @@ export class CacheBudget {
   /** Empties all caches. */
   clear(): void {
     for (const account of this.#accounts) account.clear();
+    this.#refusalsLeft = 0;
+  }
+
+  #admits(): boolean {
+    if (this.#usedBytes >= this.limitBytes * FULL_SHARE) {
+      if (this.#refusalsLeft-- > 0) return false;
+      this.clear();
+    }
+    this.#refusalsLeft += REFUSALS_PER_ITEM;
+    return true;
   }
 }
 
 /** The share of one cache in a budget. */
 export interface CacheAccount {
+  /** Whether the cache should add a further item. It may empty all caches first. */
+  admits(): boolean;
   /** Accounts for memory that the cache has just added. */
   charge(bytes: number): void;
   /** Empties the cache, and returns its bytes to the budget. */

@@ -129,6 +129,8 @@ const OVERLAPPING_MAX = 8;
 const JOINING_OBJECTS_MAX = 32;
 /** A wide tile has at most this many times the usual rows, which bounds its WAL and its seal. */
 const WIDE_GROWTH_MAX = 20;
+/** Indexing and sealing a series costs about as much as this many rows. */
+const SPARSE_ROWS_MAX = 16;
 /** Its series grow a little longer than necessary, because some of its objects get shorter ones. */
 const LONG_MARGIN = 1.2;
 
@@ -325,7 +327,9 @@ function fullnessOf(
 ): number {
   const { hotRowsMax, objectRowsMax } = settings;
   const { rows, bytes, series } = usage;
-  const plain = Math.max(rows / hotRowsMax, bytes / settings.hotBytesMax);
+  const isSparse = rows < series * SPARSE_ROWS_MAX;
+  const bytesMax = Math.max(settings.hotBytesMax, isSparse ? settings.sparseBytesMax : 0);
+  const plain = Math.max(rows / hotRowsMax, bytes / bytesMax);
   if (windows === undefined || objects.length > 0 || !isWide(usage, objectRowsMax)) return plain;
   const wide = Math.max(
     rows /

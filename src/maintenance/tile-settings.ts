@@ -10,6 +10,8 @@ export interface TileSettings {
   readonly hotBytesMax: number;
   /** A tile with many short series may grow up to this size instead. */
   readonly wideBytesMax: number;
+  /** The same while its series take more memory than its rows. */
+  readonly sparseBytesMax: number;
   /**
    * Above this ingest rate, a cut also splits the key space, into at most `splitPartsMax` tiles.
    */
@@ -57,11 +59,15 @@ export function tileSettings({
     hotRowsMax,
     hotBytesMax: Math.min(DEFAULTS.hotBytesMax * Math.max(1, scale), storeBytesMax / 4),
     wideBytesMax: Math.min(DEFAULTS.wideBytesMax * Math.max(1, scale), storeBytesMax / 3),
+    sparseBytesMax: Math.min(DEFAULTS.sparseBytesMax, storeBytesMax * SPARSE_STORE_SHARE),
     rowsPerSecondMax: DEFAULTS.rowsPerSecondMax * scale,
     splitPartsMax: shards === 1 ? 1 : DEFAULTS.splitPartsMax,
     objectRowsMax: Math.ceil(DEFAULTS.objectRowsMax * scale),
   };
 }
+
+/** The rest of a small store takes the next rows while such a tile is sealed. */
+const SPARSE_STORE_SHARE = 0.6;
 
 const DEFAULTS: TileSettings = {
   // Sorting and writing this many rows takes a few CPU seconds and less memory than a query may
@@ -69,6 +75,7 @@ const DEFAULTS: TileSettings = {
   hotRowsMax: 2_000_000,
   hotBytesMax: 256 * 1024 * 1024,
   wideBytesMax: 1024 * 1024 * 1024,
+  sparseBytesMax: 256 * 1024 * 1024,
   // At this rate a tile fills in two minutes. Any faster, and its series table would outweigh its
   // rows.
   rowsPerSecondMax: 20_000,
