@@ -17,6 +17,7 @@ import { metric } from '../support/metric.ts';
 import { makeDataDir, runCommand, startTessera } from '../support/tessera.ts';
 import { clockFlags, type Deployment, oneServer, threeZones } from './endurance/deployment.ts';
 import { DAY_MS, Fleet, ROUND_MS } from './endurance/fleet.ts';
+import { Visitor } from './endurance/visitor.ts';
 import { grown, mediansOf, takeVitals, type Vitals } from './endurance/vitals.ts';
 
 const DURATION_MS = Number(testSetting('TESSERA_ENDURANCE_SECONDS') ?? scaled(60)) * 1000;
@@ -24,7 +25,7 @@ const DURATION_MS = Number(testSetting('TESSERA_ENDURANCE_SECONDS') ?? scaled(60
 const STEADY_DAY = 56;
 const DAYS_MIN = scaled(68, 4);
 const isSteadyInTheEnd = DAYS_MIN > STEADY_DAY;
-const CRASH_EVERY_DAYS = 3;
+const [CRASH_EVERY_DAYS, MOVE_EVERY_DAYS] = [3, 4];
 
 const isCluster = testSetting('TESSERA_ENDURANCE_OF') === 'cluster';
 const [name, start] = isCluster ? ['a cluster', threeZones] : ['a server', oneServer];
@@ -35,7 +36,10 @@ test(`${name} endures at least ${DAYS_MIN} days`, {
   const directory = await makeDataDir();
   onTestFinished(() => rm(directory, { recursive: true }));
   const fleet = new Fleet(directory);
-  const deployment = await start(directory, () => fleet.nowMs);
+  const visitor = await Visitor.start(directory, fleet.nowMs);
+  onTestFinished(() => visitor.away.kill());
+  fleet.neighbours = [visitor.away];
+  const deployment = await start(directory, () => fleet.nowMs, visitor.home);
   onTestFinished(deployment.dispose);
   onTestFailed(() => {
     for (const server of deployment.servers()) console.log(server.log().slice(-10_000));
@@ -52,7 +56,11 @@ test(`${name} endures at least ${DAYS_MIN} days`, {
     await deployment.crash(crashes++);
   };
   for (let day = 1, progress = 0; progress < 1; day++) {
-    await Promise.all([runDay(fleet), progress < 1 / 3 && day % CRASH_EVERY_DAYS === 0 && crash()]);
+    await Promise.all([
+      runDay(fleet),
+      progress < 1 / 3 && day % CRASH_EVERY_DAYS === 0 && crash(),
+      day % MOVE_EVERY_DAYS === 2 && visitor.move(),
+    ]);
     const vitals = await takeVitals(deployment, fleet);
     console.log(`${name}: ${JSON.stringify(vitals)}`);
     progress = Math.min((performance.now() - startMs) / DURATION_MS, day / DAYS_MIN);
@@ -62,6 +70,7 @@ test(`${name} endures at least ${DAYS_MIN} days`, {
   await auditBackup(deployment, fleet, join(directory, 'restored'));
 
   expect(crashes).toBeGreaterThan(1);
+  expect(visitor.moves).toBeGreaterThan(0);
   if (!isSteadyInTheEnd) return;
   const quarter = Math.ceil(steady.length / 4);
   const [first, last] = [mediansOf(steady.slice(0, quarter)), mediansOf(steady.slice(-quarter))];
@@ -72,7 +81,9 @@ test(`${name} endures at least ${DAYS_MIN} days`, {
   expect(Math.min(last.residentMb, last.heapMb, last.descriptors, last.objects)).toBeGreaterThan(0);
   expect(last.diskMb).toBeGreaterThan(0);
   expect(last.retilings).toBeGreaterThan(first.retilings);
-  expect(grown(first, last, deployment.servers().length)).toEqual([]);
+  expect(last.fragmentBytes > first.fragmentBytes).toBe(isCluster);
+  const processes = deployment.servers().length + deployment.workers().length;
+  expect(grown(first, last, processes)).toEqual([]);
 });
 
 async function runDay(fleet: Fleet): Promise<void> {

@@ -13,6 +13,8 @@ import { type StartOptions, startTessera, type Tessera } from './tessera.ts';
 
 export const CLUSTER_ZONES: readonly Zone[] = ['a', 'b', 'c'];
 
+export const CLUSTER_KEY = { accessKeyId: 'TSRACLUSTER', secretAccessKey: 'secret-of-the-cluster' };
+
 type ProcessOptions = Pick<StartOptions, 'program' | 'environment'>;
 
 export interface Cluster {
@@ -144,7 +146,7 @@ export async function startCommonParts(options: CommonPartsOptions = {}): Promis
   const directory = await mkdtemp(join(tmpdir(), 'tessera-cluster-'));
   const processes: Tessera[] = [];
   const credentials = join(directory, 'credentials.json');
-  const key = { accessKeyId: 'TSRACLUSTER', secretAccessKey: 'secret-of-the-cluster' };
+  const key = CLUSTER_KEY;
   await writeFile(credentials, JSON.stringify({ keys: [key] }), { mode: 0o600 });
   await s3.newBucket(BUCKET);
   const argsOf = (name: string, zone: Zone) => [

@@ -1,10 +1,14 @@
-/** A single server or a cluster, with a backup, request threads and a clock that the run moves. */
+/**
+ * A single server or a cluster, with a backup, request threads and a clock that the run moves. The
+ * cluster also has workers, and a store that is 30 ms away.
+ */
 import { execFile } from 'node:child_process';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { paginateListObjectsV2, S3Client } from '@aws-sdk/client-s3';
 import { sumOf } from '../../../src/base/arithmetic.ts';
-import { CLUSTER_ZONES, startCluster } from '../../support/cluster.ts';
+import { CLUSTER_KEY, CLUSTER_ZONES, startCluster } from '../../support/cluster.ts';
+import { DistantStore } from '../../support/distant-store.ts';
 import { newS3Account, type S3Account } from '../../support/s3-server.ts';
 import { startTessera, type Tessera } from '../../support/tessera.ts';
 
@@ -14,6 +18,7 @@ export type Part = readonly [name: string, bytes: number];
 export interface Deployment {
   readonly backup: { readonly target: string; readonly environment: NodeJS.ProcessEnv };
   servers(): readonly Tessera[];
+  workers(): readonly Tessera[];
   /** Kills processes, which depend on the turn, and starts them again. */
   crash(turn: number): Promise<void>;
   /** The size of each part of the data directories, of each stream and of the tables' bucket. */
@@ -22,27 +27,42 @@ export interface Deployment {
   dispose(): Promise<void>;
 }
 
-export type StartDeployment = (directory: string, nowMs: () => number) => Promise<Deployment>;
+/** The flags that make a deployment a cell, and the port at which the cells file has it. */
+export interface HomeCell {
+  readonly flags: readonly string[];
+  readonly port: number;
+}
+
+export type StartDeployment = (
+  directory: string,
+  nowMs: () => number,
+  cell: HomeCell,
+) => Promise<Deployment>;
 
 /** The caches of objects are so small that they fill, because a growing cache would hide a leak. */
 const SETTINGS = '--request-threads 1 --memory-limit 2G --object-cache-limit 16M --tile-rows 4000';
+
+const WORKERS = 2;
 
 export function clockFlags(nowMs: number): readonly string[] {
   return ['--clock', 'manual', '--clock-start', String(nowMs)];
 }
 
-export const oneServer: StartDeployment = async (directory, nowMs) => {
+export const oneServer: StartDeployment = async (directory, nowMs, cell) => {
   const target = join(directory, 'backup');
+  const own = [...cell.flags, '--port', `${cell.port}`, '--backup', target];
   const start = () =>
     startTessera({
       dataDir: join(directory, 'data'),
-      args: [...SETTINGS.split(' '), ...clockFlags(nowMs()), '--backup', target],
+      args: [...SETTINGS.split(' '), ...clockFlags(nowMs()), ...own],
+      key: CLUSTER_KEY,
       startMsMax: 120_000,
     });
   let server = await start();
   return {
     backup: { target, environment: {} },
     servers: () => [server],
+    workers: () => [],
     async crash() {
       await server.kill();
       server = await start();
@@ -53,16 +73,23 @@ export const oneServer: StartDeployment = async (directory, nowMs) => {
   };
 };
 
-export const threeZones: StartDeployment = async (_directory, nowMs) => {
-  const s3 = await newS3Account();
+export const threeZones: StartDeployment = async (_directory, nowMs, cell) => {
+  const distant = await DistantStore.before(await newS3Account());
+  const s3 = distant.account;
   await s3.newBucket('backups');
   const target = 's3://backups/fleet';
   const { accessKeyId, secretAccessKey } = s3.credentials;
   const store = `--backup-endpoint ${s3.endpoint} --backup-access-key ${accessKeyId} --backup-secret-key ${secretAccessKey}`;
-  const cluster = await startCluster(`${SETTINGS} --backup ${target} ${store}`.split(' '), {
+  const cluster = await startCluster(`${SETTINGS} --deployment cell`.split(' '), {
     s3,
-    // With more shards, the speed of the clock would split tiles until none is worth re-tiling.
-    argsOf: () => [...clockFlags(nowMs()), '--shards', '1'],
+    workers: WORKERS,
+    argsOf: (zone) => [
+      ...clockFlags(nowMs()),
+      ...cell.flags,
+      ...(zone === 'a' ? ['--port', `${cell.port}`] : []),
+      // With more shards, the speed of the clock would split tiles until none is worth re-tiling.
+      ...`--shards 1 --fragment-values 100000 --backup ${target} ${store}`.split(' '),
+    ],
   });
   const { nats } = cluster;
   const servers = () => CLUSTER_ZONES.map(cluster.member);
@@ -74,6 +101,7 @@ export const threeZones: StartDeployment = async (_directory, nowMs) => {
   return {
     backup: { target, environment },
     servers,
+    workers: () => cluster.workers,
     async crash(turn) {
       const zone = CLUSTER_ZONES[turn % CLUSTER_ZONES.length]!;
       await cluster.member(zone).kill();
@@ -83,10 +111,16 @@ export const threeZones: StartDeployment = async (_directory, nowMs) => {
         await nats.healthy();
       }
       await cluster.start(zone);
+      if (turn % 3 < WORKERS) {
+        await cluster.workers[turn % 3]!.kill();
+        await cluster.startWorker(turn % 3);
+      }
     },
     async stored() {
+      // The proxy would otherwise remember every read.
+      distant.take();
       const parts = await Promise.all([
-        ...servers().map(({ dataDir }) => directoryParts(dataDir)),
+        ...[...servers(), ...cluster.workers].map(({ dataDir }) => directoryParts(dataDir)),
         ...nats.monitors.map(streamParts),
       ]);
       return [...parts.flat(), ['bucket', await bucketBytes(s3, 'tessera')]];

@@ -24,6 +24,8 @@ const VIEW_MS = 48 * DAY_MS;
 const RETRIES_MS_MAX = 240_000;
 /** The share of devices that are replaced in each round, and of those that report late. */
 const CHURN = 0.02;
+/** The rows of one INSERT. */
+const BATCH_ROWS = 500;
 
 export class Fleet {
   /** Rounds begin at half past, so no row lies exactly on the boundary of a retention. */
@@ -35,6 +37,8 @@ export class Fleet {
   /** How often each error has caused a retry. */
   readonly errors = new Map<string, number>();
   servers: () => readonly Tessera[] = () => [];
+  /** The servers of other cells, whose clocks keep the same time. */
+  neighbours: readonly Tessera[] = [];
   readonly #ledger = new Map<Protocol, Reading[]>();
   readonly #random = seededRandom(testSeed);
   readonly #directory: string;
@@ -52,6 +56,10 @@ export class Fleet {
       );
     }
     await this.sql(
+      `CREATE TABLE IF NOT EXISTS fleet.batches (time timestamp, batch varchar, item varchar, n bigint)
+       WITH (memory_retention = 6h, magnetic_retention = ${RETENTION_DAYS}d)`,
+    );
+    await this.sql(
       `CREATE OR REPLACE MATERIALIZED VIEW fleet.daily WITH (retention = 49d) AS
        SELECT bin(time, 1d) AS day, count(*) AS readings, sum(level) AS total FROM fleet.lines GROUP BY 1`,
     );
@@ -60,13 +68,14 @@ export class Fleet {
   /** Moves the clocks, and makes the requests of one round while the work that is then due runs. */
   async round(): Promise<void> {
     this.nowMs += ROUND_MS;
-    const settled = Promise.all(this.servers().map((_, at) => this.#advance(at)));
+    const settled = Promise.all(this.#clocks().map((_, at) => this.#advance(at)));
     const requests = async () => {
-      await Promise.all(this.servers().map((_, at) => this.#untilAdvanced(at)));
+      await Promise.all(this.#clocks().map((_, at) => this.#untilAdvanced(at)));
       await Promise.all([
         ...PROTOCOLS.map((protocol) => this.#write(protocol)),
         this.#mutate(this.#pick(PROTOCOLS)!),
         this.#query(),
+        this.#runStatements(),
       ]);
     };
     await Promise.all([settled, requests()]);
@@ -128,6 +137,29 @@ export class Fleet {
     }
   }
 
+  /** Two INSERTs and a DELETE change one table at once. A reader must see each whole, or not at all. */
+  async #runStatements(): Promise<void> {
+    const [now, before] = [0, ROUND_MS].map((ago) => `from_milliseconds(${this.nowMs - ago})`);
+    const insert = (batch: string) =>
+      this.sql(`INSERT INTO fleet.batches SELECT ${now}, '${batch}', CAST(n AS varchar), n
+        FROM UNNEST(sequence(1, ${BATCH_ROWS})) AS items (n)`);
+    const count = async () =>
+      (await this.sql(`SELECT count(*) FROM fleet.batches WHERE time >= ${before}`))[0]![0]!;
+    let isOver = false;
+    const watch = async () => {
+      for (; !isOver; await sleep(50)) expect((await count()) % BATCH_ROWS).toBe(0);
+    };
+    const statements = Promise.all([
+      insert('kept'),
+      insert('deleted'),
+      this.sql(`DELETE FROM fleet.batches WHERE batch = 'deleted' AND time = ${before}`),
+    ]).finally(() => {
+      isOver = true;
+    });
+    await Promise.all([statements, watch()]);
+    expect(await count()).toBe((this.nowMs === this.startMs + ROUND_MS ? 2 : 3) * BATCH_ROWS);
+  }
+
   async #query(): Promise<void> {
     for (const protocol of PROTOCOLS) {
       const { rows, where } = this.#oneDevice(protocol, 9, 4);
@@ -162,9 +194,13 @@ export class Fleet {
     return rows.filter(({ timeMs }) => timeMs >= fromMs && timeMs < untilMs);
   }
 
+  #clocks(): readonly Tessera[] {
+    return [...this.servers(), ...this.neighbours];
+  }
+
   #advance(at: number): Promise<void> {
     return this.#retried('other', async () => {
-      const { url } = this.servers()[at]!;
+      const { url } = this.#clocks()[at]!;
       const body = JSON.stringify({ by: `${await this.#behindMs(url)}ms` });
       const response = await fetch(`${url}/clock/advance`, { method: 'POST', body });
       if (!response.ok) throw new Error(await response.text());
@@ -172,7 +208,7 @@ export class Fleet {
   }
 
   async #untilAdvanced(at: number): Promise<void> {
-    while (await this.#retried('other', () => this.#behindMs(this.servers()[at]!.url)))
+    while (await this.#retried('other', () => this.#behindMs(this.#clocks()[at]!.url)))
       await sleep(20);
   }
 

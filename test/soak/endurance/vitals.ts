@@ -1,4 +1,4 @@
-/** The figures that must stop growing once retention has set in, as totals of all servers. */
+/** The figures that must stop growing once retention has set in, as totals of all processes. */
 import { sumOf } from '../../../src/base/arithmetic.ts';
 import type { Deployment, Part } from './deployment.ts';
 import { DAY_MS, type Fleet } from './fleet.ts';
@@ -6,8 +6,8 @@ import { DAY_MS, type Fleet } from './fleet.ts';
 export type Vitals = Awaited<ReturnType<typeof takeVitals>>;
 
 /**
- * How much each may grow for each server, beyond GROWTH_MAX. Latencies are only reported, and so is
- * the backup, which expires by the system clock.
+ * How much each may grow for each process, beyond GROWTH_MAX. Latencies are only reported, and so
+ * is the backup, which expires by the system clock.
  */
 const SLACK = {
   residentMb: 0,
@@ -24,7 +24,8 @@ const GROWTH_MAX = 1.2;
 const CONSUMER = /^tessera_memory_consumer_bytes\{consumer="(\w+)"\} (.+)$/gm;
 
 export async function takeVitals(deployment: Deployment, fleet: Fleet) {
-  const pages = deployment.servers().map(async ({ url }) => (await fetch(`${url}/metrics`)).text());
+  const processes = [...deployment.servers(), ...deployment.workers()];
+  const pages = processes.map(async ({ url }) => (await fetch(`${url}/metrics`)).text());
   const lines = (await Promise.all(pages)).flatMap((page) => page.split('\n'));
   const total = (name: string) =>
     sumOf(lines, (line) => (line.startsWith(`${name} `) ? Number(line.split(' ')[1]) : 0));
@@ -46,6 +47,7 @@ export async function takeVitals(deployment: Deployment, fleet: Fleet) {
     writeMs: Math.round(median(fleet.latenciesMs.write.splice(0))),
     queryMs: Math.round(median(fleet.latenciesMs.query.splice(0))),
     retilings: total('tessera_tile_work_seconds_count{kind="retile"}'),
+    fragmentBytes: total('tessera_query_fragments_received_bytes_total'),
     ...breakdown('memory', consumers),
     ...breakdown('disk', stored),
   };
@@ -68,9 +70,9 @@ export function mediansOf(samples: readonly Vitals[]): Vitals {
 }
 
 /** Returns the names of the figures that have grown too much. */
-export function grown(start: Vitals, end: Vitals, servers: number): readonly string[] {
+export function grown(start: Vitals, end: Vitals, processes: number): readonly string[] {
   const names = Object.keys(SLACK) as (keyof typeof SLACK)[];
-  return names.filter((name) => !(end[name] <= start[name] * GROWTH_MAX + SLACK[name] * servers));
+  return names.filter((name) => !(end[name] <= start[name] * GROWTH_MAX + SLACK[name] * processes));
 }
 
 function median(values: readonly number[]): number {
