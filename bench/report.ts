@@ -1,9 +1,9 @@
 /**
  * `npm run bench -- report [--keep DIRECTORY [--resume]]`
  *
- * Runs the published benchmarks one after the other, and rewrites the tables of docs/benchmarks.md
- * and of the README, and the chart. It takes about two hours on two cores, needs root for
- * `workers --cgroups`, and writes nothing unless all runs succeed.
+ * Runs the published benchmarks one after the other, and rewrites the tables of docs/benchmarks.md,
+ * of the guide to clusters and of the README, and the chart. It takes over two hours on two cores,
+ * needs root for `workers --cgroups`, and writes nothing unless all runs succeed.
  *
  *   --keep DIRECTORY   keeps the peers, the request bodies and the results of each run
  *   --resume           skips the runs whose results have been kept
@@ -42,6 +42,7 @@ const RUNS = [
   'cold --objects 120 --object-rows 100000',
   'markets',
   'workers --cgroups',
+  'failovers',
   'promql --series 100000',
   'metrics-history',
   'small-requests --rounds 3',
@@ -59,7 +60,7 @@ await Harness.run(async (harness) => {
     rmSync(join(keep, name), { recursive: true });
   const measured = RUNS.flatMap((command) => figuresOf(command, keep, directory));
   const figures = [...setup(), ...measured, ...headlines(measured)];
-  for (const page of ['docs/benchmarks.md', 'README.md'])
+  for (const page of ['docs/benchmarks.md', 'docs/guides/cluster.md', 'README.md'])
     writeFileSync(page, withTables(readFileSync(page, 'utf8'), figures));
   writeFileSync('docs/images/benchmarks.svg', chartOf(figures));
 });

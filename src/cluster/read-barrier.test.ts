@@ -1,5 +1,5 @@
 /** Tests what a query waits for before it reads rows. */
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { InProcessBus } from '../../test/support/in-process-bus.ts';
 import {
   batchOf,
