@@ -50,7 +50,7 @@ export const CAMPAIGNS = [
     name: 'crashes',
     share: 2,
     jobs: () => [
-      job('test/crash/', { TESSERA_CRASH_LIVES: '60' }),
+      job('test/crash/', { TESSERA_CRASHES: '60' }),
       job('e2e/crash linux/power-cuts', { TESSERA_CRASH_ROUNDS: '20', TESSERA_POWER_CUTS: '4' }),
     ],
   },

@@ -3,10 +3,15 @@ import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { needs } from '../harness/needs.ts';
+import {
+  type ClockedServer,
+  point,
+  retention,
+  startClockedServer,
+} from '../support/clocked-server.ts';
 import { ICEBERG_PACKAGES, startReader } from '../support/iceberg-reader.ts';
 import { startJavaClient, startPyIceberg } from '../support/iceberg-refresh.ts';
 import { pythonPackages } from '../support/installed-tools.ts';
-import { type Life, point, retention, startLife } from '../support/life.ts';
 
 const HOUR_MS = 3_600_000;
 const PROPERTIES = {
@@ -14,17 +19,19 @@ const PROPERTIES = {
   MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true },
 };
 
-let life: Life;
+let clocked: ClockedServer;
 
 beforeAll(async () => {
-  life = await startLife({ args: ['--keep-deleted', '0', '--iceberg-snapshot-ttl', '3600'] });
+  clocked = await startClockedServer({
+    args: ['--keep-deleted', '0', '--iceberg-snapshot-ttl', '3600'],
+  });
 });
-afterAll(() => life.server.dispose());
+afterAll(() => clocked.server.dispose());
 
 test('every operation of the OpenAPI document matches its schema', needs('python'), async () => {
-  const { url, accessKeyId, secretAccessKey } = life.server;
-  await life.createTable('one');
-  await life.write('one', [point('a', await life.now(), 7)]);
+  const { url, accessKeyId, secretAccessKey } = clocked.server;
+  await clocked.createTable('one');
+  await clocked.write('one', [point('a', await clocked.now(), 7)]);
   const env = { ...process.env, ...pythonPackages(['apache-polaris==1.9.1']) };
   const script = join('test', 'clients', 'programs', 'iceberg-openapi.py');
   const args = [script, url, `${accessKeyId}:${secretAccessKey}`, 'life', 'one'];
@@ -53,23 +60,23 @@ describe.each([
   { client: 'Java', options: needs('maven'), start: startJavaClient },
 ])('the unmodified client $client', ({ client, options, start }) => {
   test('sees each change when it refreshes', options, async () => {
-    await life.createTable(client, PROPERTIES);
-    const { refresh, stop } = start(life.server, `life.${client}`);
+    await clocked.createTable(client, PROPERTIES);
+    const { refresh, stop } = start(clocked.server, `life.${client}`);
     onTestFinished(stop);
     expect(await refresh()).toMatchObject({ rows: 0 });
-    const now = await life.now();
-    await life.write(
+    const now = await clocked.now();
+    await clocked.write(
       client,
       ['a', 'b', 'c'].map((host, at) => point(host, now - (at + 1) * 24 * HOUR_MS, at)),
     );
-    await life.advance('11m');
-    await life.write(client, [point('recent', await life.now(), 1)]);
+    await clocked.advance('11m');
+    await clocked.write(client, [point('recent', await clocked.now(), 1)]);
     // Of the two data files, only the sealed one has expired rows, and so a delete file.
-    await life.updateTable(client, retention(1, 1));
+    await clocked.updateTable(client, retention(1, 1));
     expect(await refresh()).toMatchObject({ rows: 2, deleteFiles: 1 });
-    await life.rows(`DELETE FROM life.${client} WHERE host = 'recent'`);
+    await clocked.rows(`DELETE FROM life.${client} WHERE host = 'recent'`);
     expect(await refresh()).toMatchObject({ rows: 1 });
-    await life.rows(`ALTER TABLE life.${client} RENAME COLUMN host TO machine`);
+    await clocked.rows(`ALTER TABLE life.${client} RENAME COLUMN host TO machine`);
     const columns = 'machine,measure_name,time,measure_value::bigint';
     expect(await refresh()).toMatchObject({ rows: 1, columns });
   });
@@ -79,19 +86,19 @@ test(
   'PyIceberg sees the same bins of a materialized view as a query',
   needs('python'),
   async () => {
-    await life.createTable('raw', PROPERTIES);
-    const firstMs = (Math.floor((await life.now()) / HOUR_MS) - 8) * HOUR_MS;
+    await clocked.createTable('raw', PROPERTIES);
+    const firstMs = (Math.floor((await clocked.now()) / HOUR_MS) - 8) * HOUR_MS;
     const records = Array.from({ length: 8 }, (_, step) =>
       ['1', '2'].map((host) => point(host, firstMs + (step * HOUR_MS) / 2, step)),
     );
-    await life.write('raw', records.flat());
-    await life.rows(`CREATE MATERIALIZED VIEW life.hourly AS
+    await clocked.write('raw', records.flat());
+    await clocked.rows(`CREATE MATERIALIZED VIEW life.hourly AS
     SELECT bin(time, 1h) AS hour, host, sum(measure_value::bigint) AS total FROM life.raw GROUP BY 1, 2`);
-    await life.advance('11m');
-    await life.write('raw', [point('1', await life.now(), 100), point('2', firstMs + 1, 50)]);
-    const bins = await life.rows('SELECT to_milliseconds(hour), host, total FROM life.hourly');
+    await clocked.advance('11m');
+    await clocked.write('raw', [point('1', await clocked.now(), 100), point('2', firstMs + 1, 50)]);
+    const bins = await clocked.rows('SELECT to_milliseconds(hour), host, total FROM life.hourly');
     expect(bins).toHaveLength(9);
-    const reader = startReader(life.server, 'life.hourly', pythonPackages(ICEBERG_PACKAGES));
+    const reader = startReader(clocked.server, 'life.hourly', pythonPackages(ICEBERG_PACKAGES));
     const { rows } = await reader.read().finally(reader.stop);
     const seen = rows.map(({ time, host, total }) => `${Number(time) / 1000},${host},${total}`);
     expect(seen.sort()).toEqual(bins.map(String).sort());

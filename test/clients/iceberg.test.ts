@@ -5,13 +5,18 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { needs } from '../harness/needs.ts';
 import {
+  type ClockedServer,
+  point,
+  retention,
+  startClockedServer,
+} from '../support/clocked-server.ts';
+import {
   ICEBERG_PACKAGES,
   type IcebergReader,
   type Read,
   startReader,
 } from '../support/iceberg-reader.ts';
 import { pythonPackages } from '../support/installed-tools.ts';
-import { type Life, point, retention, startLife } from '../support/life.ts';
 import { FLEET_TILE_ROWS, hostOf, retile, writeFleet } from '../support/retiled-table.ts';
 import { seededRandom } from '../support/seeded-random.ts';
 import { testSeed } from '../support/test-seed.ts';
@@ -20,13 +25,13 @@ const HOUR = 3_600_000;
 const STEPS = 8;
 
 describe('PyIceberg', needs('python'), () => {
-  let life: Life;
+  let clocked: ClockedServer;
   let packages: NodeJS.ProcessEnv = {};
   let reader: IcebergReader | undefined;
 
   beforeAll(async () => {
     packages = pythonPackages(ICEBERG_PACKAGES);
-    life = await startLife({
+    clocked = await startClockedServer({
       tileRows: 60,
       args: ['--snapshot-age', '0', '--resident-tiles', '0'],
     });
@@ -34,22 +39,22 @@ describe('PyIceberg', needs('python'), () => {
 
   afterAll(async () => {
     reader?.stop();
-    await life.server.dispose();
+    await clocked.server.dispose();
   });
 
   test('sees the same rows as a query, and each snapshot is immutable', async () => {
     const random = seededRandom(testSeed);
-    await life.createTable('rows', {
+    await clocked.createTable('rows', {
       ...retention(1, 2),
       MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true },
     });
-    reader = startReader(life.server, 'life.rows', packages);
+    reader = startReader(clocked.server, 'life.rows', packages);
     const { read } = reader;
     // Clients keep sending the original name of this column.
     let column = 'host';
     const answered = async () => {
       const sql = `SELECT ${column}, to_nanoseconds(time), measure_value::bigint FROM life.rows`;
-      return (await life.rows(sql)).map((row) => row.join(' ')).sort();
+      return (await clocked.rows(sql)).map((row) => row.join(' ')).sort();
     };
     const seen = ({ rows }: Read, name = column) =>
       rows
@@ -61,7 +66,7 @@ describe('PyIceberg', needs('python'), () => {
     const moments: { snapshot: number; column: string; rows: readonly string[] }[] = [];
     let version = 1;
     for (let step = 0; step < STEPS; step++) {
-      const now = await life.now();
+      const now = await clocked.now();
       const oldest = random.integer(3) === 0 ? 40 * HOUR : HOUR / 2;
       const records = Array.from({ length: 1 + random.integer(80) }, () => {
         const timeMs = now - random.integer(Math.min(oldest, 40 * HOUR) / 60_000) * 60_000;
@@ -77,19 +82,19 @@ describe('PyIceberg', needs('python'), () => {
       const keyOf = (record: (typeof records)[number]) =>
         JSON.stringify([record.Dimensions, record.Time]);
       const first = new Map(records.toReversed().map((record) => [keyOf(record), record]));
-      await life.write('rows', [...first.values()]);
+      await clocked.write('rows', [...first.values()]);
       version += 1;
       const where = `WHERE ${column} = 'host ${random.integer(3)}' AND measure_value::bigint < 400`;
       const changes = ['DELETE FROM life.rows', 'UPDATE life.rows SET measure_value::bigint = 500'];
       const change = changes[random.integer(4)];
-      if (change !== undefined) await life.rows(`${change} ${where}`);
+      if (change !== undefined) await clocked.rows(`${change} ${where}`);
       if (step % 3 === 1) {
-        await life.rows(`ALTER TABLE life.rows RENAME COLUMN ${column} TO host_${step}`);
+        await clocked.rows(`ALTER TABLE life.rows RENAME COLUMN ${column} TO host_${step}`);
         column = `host_${step}`;
       }
       // In the end some rows have expired, and others in the same files have not.
       const by = step === STEPS - 1 ? '20h' : ['', '10m', '2h', '9h'][random.integer(4)];
-      if (by) await life.advance(by);
+      if (by) await clocked.advance(by);
       const moment = await read();
       const rows = await answered();
       expect(seen(moment), `step ${step}`).toEqual(rows);
@@ -102,7 +107,7 @@ describe('PyIceberg', needs('python'), () => {
   }, 300_000);
 
   test('sees the rows of a re-tiled table, without those that are deleted', async () => {
-    const fleet = await startLife({ tileRows: FLEET_TILE_ROWS });
+    const fleet = await startClockedServer({ tileRows: FLEET_TILE_ROWS });
     const { read, stop } = startReader(fleet.server, 'life.fleet', packages);
     onTestFinished(async () => {
       stop();
@@ -120,17 +125,17 @@ describe('PyIceberg', needs('python'), () => {
 
   test('sees exactly the rows of a period, wherever they are', async () => {
     const late = { MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true } };
-    await life.createTable('days', { ...retention(1, 30), ...late });
-    const day = new Date((await life.now()) - 72 * HOUR).toISOString().slice(0, 10);
+    await clocked.createTable('days', { ...retention(1, 30), ...late });
+    const day = new Date((await clocked.now()) - 72 * HOUR).toISOString().slice(0, 10);
     const times = Array.from({ length: 140 }, (_, at) => Date.parse(day) + (at / 2 - 21) * HOUR);
-    await life.write(
+    await clocked.write(
       'days',
       times.map((timeMs) => point('a', timeMs, 1)),
     );
-    await life.advance('11m');
+    await clocked.advance('11m');
     // These stay hot, and overlap the objects at both ends of the day.
     const corrected = times.filter((_, at) => at % 7 === 0);
-    await life.write(
+    await clocked.write(
       'days',
       corrected.map((timeMs) => point('a', timeMs, 2, 2)),
     );
@@ -139,7 +144,7 @@ describe('PyIceberg', needs('python'), () => {
       [`${day}-00`, 1],
     ] as const) {
       reader?.stop();
-      reader = startReader(life.server, `life.days~${period}`, packages);
+      reader = startReader(clocked.server, `life.days~${period}`, packages);
       const { rows, deleted } = await reader.read();
       const expected = times
         .filter((timeMs) => timeMs >= Date.parse(day) && timeMs < Date.parse(day) + hours * HOUR)

@@ -12,8 +12,8 @@ import {
   type Query,
 } from '../promql/client.ts';
 import { RandomMetrics } from '../promql/random-queries.ts';
+import { startClockedServer } from '../support/clocked-server.ts';
 import { installed, runInstaller } from '../support/installed-tools.ts';
-import { startLife } from '../support/life.ts';
 import type { SentSeries } from '../support/messages.ts';
 
 const ENGINE = 'github.com/prometheus/prometheus/promql@v0.314.0';
@@ -55,10 +55,10 @@ test('hot, sealed and rewritten rows give its results', {
   const series = random.series();
   const queries = Array.from({ length: QUERIES }, () => random.query());
   const expected = expectedOf(series, queries);
-  const life = await startLife({ tileRows: 100_000 });
-  onTestFinished(() => life.server.dispose());
+  const clocked = await startClockedServer({ tileRows: 100_000 });
+  onTestFinished(() => clocked.server.dispose());
   const clients = ['sealed', 'both', 'hot'].map((table) =>
-    promqlClient(life.server, `life/${table}`),
+    promqlClient(clocked.server, `life/${table}`),
   );
   const allBut = (third: number) =>
     series.map(({ labels, samples }) => ({
@@ -67,7 +67,7 @@ test('hot, sealed and rewritten rows give its results', {
     }));
   await clients[0]!.write(series);
   await clients[1]!.write(allBut(0));
-  await life.advance('2d');
+  await clocked.advance('2d');
   await clients[1]!.write(allBut(1));
   await clients[2]!.write(series);
 

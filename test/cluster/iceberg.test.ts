@@ -8,11 +8,11 @@ import {
 import { expect, it } from 'vitest';
 import { assertDefined } from '../../src/base/assert.ts';
 import { needs } from '../harness/needs.ts';
+import { point } from '../support/clocked-server.ts';
 import { fileAccess, loadTable, rowCount } from '../support/iceberg-client.ts';
 import { ICEBERG_PACKAGES, startReader } from '../support/iceberg-reader.ts';
 import { createTableUser } from '../support/iceberg-user.ts';
 import { pythonPackages } from '../support/installed-tools.ts';
-import { point } from '../support/life.ts';
 import { rowsOf } from '../support/rows.ts';
 import { cluster, shareCluster } from './shared-cluster.ts';
 

@@ -11,8 +11,8 @@ import {
   WriteRecordsCommand,
 } from '@aws-sdk/client-timestream-write';
 import { afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
+import { point } from '../support/clocked-server.ts';
 import { CLUSTER_ZONES } from '../support/cluster.ts';
-import { point } from '../support/life.ts';
 import type { Zone } from '../support/nats-servers.ts';
 import type { Tessera } from '../support/tessera.ts';
 import { CUTS } from './cuts.ts';

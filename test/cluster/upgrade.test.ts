@@ -6,8 +6,8 @@
 import { readFileSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
 import { needs } from '../harness/needs.ts';
+import { clockedServerOf, createDatabase, retention } from '../support/clocked-server.ts';
 import { CLUSTER_ZONES, startCommonParts } from '../support/cluster.ts';
-import { createDatabase, lifeOn, retention } from '../support/life.ts';
 import type { Zone } from '../support/nats-servers.ts';
 import { PREVIOUS_RELEASE, previousProgram } from '../support/previous-release.ts';
 import { rowsOf } from '../support/rows.ts';
@@ -35,7 +35,7 @@ test('a rolling upgrade from the previous release loses no row', needs('history'
   await Promise.all(CLUSTER_ZONES.map((zone) => start(zone, previous)));
 
   const members = () => [...running.values()];
-  const first = lifeOn(running.get('a')!);
+  const first = clockedServerOf(running.get('a')!);
   await createDatabase(first.server);
   const late = { MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true } };
   for (const { table } of TABLES) await first.createTable(table, { ...retention(3, 30), ...late });

@@ -1,6 +1,6 @@
 /** Tests the tile map of a re-tiled table in a real browser. */
 import { expect, test } from 'vitest';
-import { createDatabase, lifeOn, point } from '../support/life.ts';
+import { clockedServerOf, createDatabase, point } from '../support/clocked-server.ts';
 import { FLEET_TILE_ROWS, hostOf, retile, writeFleet } from '../support/retiled-table.ts';
 import { serveConsole } from './serve-console.ts';
 
@@ -8,11 +8,11 @@ const FLAGS = ['--in-memory', '--clock', 'manual', '--tile-rows', `${FLEET_TILE_
 const { server, open } = serveConsole([point('a', Date.now(), 1)], FLAGS);
 
 test('the tile map divides a window by series key, and shows what a value prunes', async () => {
-  const life = lifeOn(server());
+  const clocked = clockedServerOf(server());
   await createDatabase(server());
-  await writeFleet(life, 'fleet');
-  await retile(life, 'fleet');
-  const plan = await life.explain(`SELECT * FROM life.fleet WHERE host = '${hostOf(111)}'`);
+  await writeFleet(clocked, 'fleet');
+  await retile(clocked, 'fleet');
+  const plan = await clocked.explain(`SELECT * FROM life.fleet WHERE host = '${hostOf(111)}'`);
   const [read, all] = /(\d+) of (\d+) objects/.exec(plan)!.slice(1).map(Number);
 
   const page = await open();

@@ -6,7 +6,7 @@
  * acknowledged row, and resumes the unfinished work. The last one finishes all work, leaves no file
  * behind and accepts writes.
  *
- * The test seed sets the order of the points, and TESSERA_CRASH_LIVES the number of crashes.
+ * The test seed sets the order of the points, and TESSERA_CRASHES the number of crashes.
  */
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -14,7 +14,12 @@ import { setTimeout } from 'node:timers/promises';
 import { afterAll, expect, test } from 'vitest';
 import { CRASH_POINTS, type CrashPoint } from '../../src/maintenance/api.ts';
 import { testSetting } from '../harness/environment.ts';
-import { createDatabase, type Life, lifeOn, retention } from '../support/life.ts';
+import {
+  type ClockedServer,
+  clockedServerOf,
+  createDatabase,
+  retention,
+} from '../support/clocked-server.ts';
 import { expectNoErrorsIn } from '../support/logged-errors.ts';
 import { seededRandom } from '../support/seeded-random.ts';
 import { makeDataDir, startTessera } from '../support/tessera.ts';
@@ -24,7 +29,7 @@ import { scenarioOf } from './scenarios.ts';
 
 const HOUR = 3_600_000;
 const PAUSE_MS = 30;
-const lives = Number(testSetting('TESSERA_CRASH_LIVES') ?? CRASH_POINTS.length);
+const crashCount = Number(testSetting('TESSERA_CRASHES') ?? CRASH_POINTS.length);
 
 /** The rows that each server has written, and the retention of its table. */
 const written: {
@@ -33,29 +38,29 @@ const written: {
   readonly point: CrashPoint;
 }[] = [];
 const dataDir = makeDataDir();
-let life: Life | undefined;
-afterAll(() => life?.server.dispose());
+let clocked: ClockedServer | undefined;
+afterAll(() => clocked?.server.dispose());
 
 /** All points in turn, each time in a new order. */
 function pointsToMeet(): readonly CrashPoint[] {
   const random = seededRandom(testSeed);
   const points: CrashPoint[] = [];
-  while (points.length < lives) {
+  while (points.length < crashCount) {
     const left: CrashPoint[] = [...CRASH_POINTS];
     while (left.length > 0) points.push(...left.splice(random.integer(left.length), 1));
   }
-  return points.slice(0, lives);
+  return points.slice(0, crashCount);
 }
 
-async function start(...args: readonly string[]): Promise<Life> {
+async function start(...args: readonly string[]): Promise<ClockedServer> {
   const flags = ['--clock', 'manual', '--tile-rows', '100', '--query-workers', '1', ...args];
-  life = lifeOn(await startTessera({ dataDir: await dataDir, args: flags }));
-  if (written.length === 0) await createDatabase(life.server);
-  return life;
+  clocked = clockedServerOf(await startTessera({ dataDir: await dataDir, args: flags }));
+  if (written.length === 0) await createDatabase(clocked.server);
+  return clocked;
 }
 
 /** The differences between all tables and what was acknowledged. */
-async function faults(of: Life, sinceMs: (magneticDays: number) => number | undefined) {
+async function faults(of: ClockedServer, sinceMs: (magneticDays: number) => number | undefined) {
   const found: string[] = [];
   for (const { ledger, magneticDays } of written) {
     const keptMs = sinceMs(magneticDays);
@@ -97,9 +102,9 @@ test.each(pointsToMeet().map((point, at) => [point, at] as const))(
     // A server may also crash early, while it resumes the work of its predecessor.
     const end = await live().catch((error: Error) => error);
     if (!/ended with null while starting/.test(String(end))) {
-      const signal = await life?.server.ended().catch((error: Error) => error.message);
+      const signal = await clocked?.server.ended().catch((error: Error) => error.message);
       // A server that has not crashed would keep the data directory from all later ones.
-      if (signal !== 'SIGKILL') await life?.server.kill();
+      if (signal !== 'SIGKILL') await clocked?.server.kill();
       expect(signal, String(end)).toBe('SIGKILL');
     }
     await Promise.all(writers);
@@ -109,7 +114,7 @@ test.each(pointsToMeet().map((point, at) => [point, at] as const))(
 
 test('the next server finishes all work', async () => {
   const last = await start();
-  expect(written.filter(({ ledger }) => ledger.size > 0).length).toBeGreaterThan(lives / 2);
+  expect(written.filter(({ ledger }) => ledger.size > 0).length).toBeGreaterThan(crashCount / 2);
   expect(await faults(last, unlessExpired)).toEqual([]);
   await last.advance('60h');
   const kept = async () => {
@@ -123,7 +128,7 @@ test('the next server finishes all work', async () => {
   expect(await last.metric('tessera_memory_rows')).toBe(0);
   // A later server may have crashed in the re-tiling of this table, before it had all of its own.
   const fleet = written.find(({ point }) => point.startsWith('retile'));
-  if (lives >= CRASH_POINTS.length) {
+  if (crashCount >= CRASH_POINTS.length) {
     const objects = await last.rows(`SHOW OBJECTS FROM life.${fleet?.ledger.table}`);
     expect(objects.map((row) => `${row.at(-2)}`)).toContain('true');
     const table = `life.${fleet?.ledger.table}`;
@@ -144,7 +149,7 @@ test('the next server finishes all work', async () => {
 });
 
 /** Writes until the signal, or until the server is gone. */
-async function writeOn(of: Life, ledger: Ledger, signal: AbortSignal): Promise<void> {
+async function writeOn(of: ClockedServer, ledger: Ledger, signal: AbortSignal): Promise<void> {
   try {
     while (!signal.aborted) {
       await ledger.write(of, { rows: 2, backMinutes: 1 });

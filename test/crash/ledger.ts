@@ -5,7 +5,7 @@
  * before its own. A request without a response leaves both the previous value and its own.
  */
 import type { _Record as Record } from '@aws-sdk/client-timestream-write';
-import { type Life, point } from '../support/life.ts';
+import { type ClockedServer, point } from '../support/clocked-server.ts';
 
 const MINUTE = 60_000;
 /** Requests are small, so that many are in flight at any time. */
@@ -35,10 +35,10 @@ export class Ledger {
 
   /** Writes new rows at times up to `backMinutes` ago, in several requests at once. */
   async write(
-    life: Life,
+    clocked: ClockedServer,
     { rows, backMinutes, hosts = HOSTS }: { rows: number; backMinutes: number; hosts?: number },
   ) {
-    const now = await life.now();
+    const now = await clocked.now();
     const made = Array.from({ length: rows }, (_, at): Row => {
       this.#serial += 1;
       const host = `h${this.#serial % hosts}`;
@@ -47,40 +47,40 @@ export class Ledger {
       this.#rows.set(`${host} ${timeMs}`, row);
       return row;
     });
-    await this.#send(life, made);
+    await this.#send(clocked, made);
   }
 
   /** Writes new values for the newest existing rows. */
-  async change(life: Life, rows: number): Promise<void> {
-    await this.#send(life, [...this.#rows.values()].slice(-rows));
+  async change(clocked: ClockedServer, rows: number): Promise<void> {
+    await this.#send(clocked, [...this.#rows.values()].slice(-rows));
   }
 
   /** Deletes the rows of a host. Nothing may be written meanwhile. */
-  async delete(life: Life, host: string): Promise<void> {
+  async delete(clocked: ClockedServer, host: string): Promise<void> {
     const rows = [...this.#rows.values()].filter((row) => row.host === host);
     for (const row of rows) row.possible = [...row.possible, undefined];
-    await life.rows(`DELETE FROM life.${this.table} WHERE host = '${host}'`);
+    await clocked.rows(`DELETE FROM life.${this.table} WHERE host = '${host}'`);
     for (const row of rows) row.possible = [undefined];
   }
 
   /** Sends several requests concurrently. Once all have settled, rejects with the first error. */
-  async #send(life: Life, rows: readonly Row[]): Promise<void> {
+  async #send(clocked: ClockedServer, rows: readonly Row[]): Promise<void> {
     const requests: Promise<void>[] = [];
     for (let from = 0; from < rows.length; from += REQUEST_ROWS) {
-      requests.push(this.#request(life, rows.slice(from, from + REQUEST_ROWS)));
+      requests.push(this.#request(clocked, rows.slice(from, from + REQUEST_ROWS)));
     }
     const outcomes = await Promise.allSettled(requests);
     for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason;
   }
 
-  async #request(life: Life, rows: readonly Row[]): Promise<void> {
+  async #request(clocked: ClockedServer, rows: readonly Row[]): Promise<void> {
     const values = rows.map(() => ++this.#serial);
     const records: Record[] = rows.map((row, at) => {
       row.version += 1;
       row.possible = [...row.possible, values[at]];
       return point(row.host, row.timeMs, values[at]!, row.version);
     });
-    await life.write(this.table, records);
+    await clocked.write(this.table, records);
     // A later request for the same row may still be in flight, or may have been acknowledged first.
     for (const [at, row] of rows.entries()) {
       row.possible = row.possible.slice(Math.max(0, row.possible.indexOf(values[at])));
@@ -90,13 +90,13 @@ export class Ledger {
   /**
    * Describes the differences between the table and this ledger. Rows before `keptMs` must be gone.
    */
-  async faults(life: Life, keptMs: number): Promise<readonly string[]> {
+  async faults(clocked: ClockedServer, keptMs: number): Promise<readonly string[]> {
     const sql = `SELECT host, to_milliseconds(time), measure_value::bigint FROM life.${this.table}`;
     const found = new Map<string, (string | null)[]>();
     // A table whose server crashed before the first write has no columns yet.
-    const columns = await life.rows(`DESCRIBE life.${this.table}`);
+    const columns = await clocked.rows(`DESCRIBE life.${this.table}`);
     const hasColumns = columns.some(([name]) => name === 'host');
-    for (const [host, timeMs, value] of hasColumns ? await life.rows(sql) : []) {
+    for (const [host, timeMs, value] of hasColumns ? await clocked.rows(sql) : []) {
       const key = `${host} ${timeMs}`;
       found.set(key, [...(found.get(key) ?? []), value as string | null]);
     }

@@ -5,7 +5,7 @@
  */
 import { assertDefined } from '../../src/base/assert.ts';
 import type { CrashPoint } from '../../src/maintenance/api.ts';
-import type { Life } from '../support/life.ts';
+import type { ClockedServer } from '../support/clocked-server.ts';
 import type { Ledger } from './ledger.ts';
 
 export interface Scenario {
@@ -13,67 +13,71 @@ export interface Scenario {
   /** Number of clients that write all the time; none where tiles have to stay small. */
   readonly writers: number;
   /** Resolves when the steps are done, and rejects when the server dies. */
-  readonly lead: (life: Life, ledger: Ledger, stopWriters: () => Promise<void>) => Promise<void>;
+  readonly lead: (
+    clocked: ClockedServer,
+    ledger: Ledger,
+    stopWriters: () => Promise<void>,
+  ) => Promise<void>;
 }
 
 const SCENARIOS: Readonly<Record<string, Scenario>> = {
   cut: {
     magneticDays: 30,
     writers: 2,
-    async lead(life, ledger) {
-      await ledger.write(life, { rows: 60, backMinutes: 50 });
-      await ledger.write(life, { rows: 80, backMinutes: 10 });
-      await life.advance('2s');
+    async lead(clocked, ledger) {
+      await ledger.write(clocked, { rows: 60, backMinutes: 50 });
+      await ledger.write(clocked, { rows: 80, backMinutes: 10 });
+      await clocked.advance('2s');
     },
   },
   seal: {
     magneticDays: 30,
     writers: 2,
-    async lead(life, ledger) {
-      await ledger.write(life, { rows: 90, backMinutes: 50 });
-      await ledger.change(life, 20);
-      await life.advance('3h');
+    async lead(clocked, ledger) {
+      await ledger.write(clocked, { rows: 90, backMinutes: 50 });
+      await ledger.change(clocked, 20);
+      await clocked.advance('3h');
     },
   },
   expire: {
     magneticDays: 1,
     writers: 2,
-    async lead(life, ledger, stopWriters) {
-      await ledger.write(life, { rows: 30, backMinutes: 50 });
-      await life.advance('3h');
+    async lead(clocked, ledger, stopWriters) {
+      await ledger.write(clocked, { rows: 30, backMinutes: 50 });
+      await clocked.advance('3h');
       // Late rows form a generation that is compacted with the objects.
-      await ledger.write(life, { rows: 3, backMinutes: 200 });
+      await ledger.write(clocked, { rows: 3, backMinutes: 200 });
       // A row that arrived during the leap could extend the tile, which would then not expire.
       await stopWriters();
-      await life.advance('2d');
+      await clocked.advance('2d');
     },
   },
   divide: {
     magneticDays: 30,
     writers: 0,
-    async lead(life, ledger) {
-      await ledger.write(life, { rows: 90, backMinutes: 50 });
-      await ledger.write(life, { rows: 90, backMinutes: 40 });
-      await life.advance('3h');
+    async lead(clocked, ledger) {
+      await ledger.write(clocked, { rows: 90, backMinutes: 50 });
+      await ledger.write(clocked, { rows: 90, backMinutes: 40 });
+      await clocked.advance('3h');
     },
   },
   change: {
     magneticDays: 30,
     writers: 0,
-    async lead(life, ledger) {
-      await ledger.write(life, { rows: 60, backMinutes: 50 });
-      await life.advance('3h');
-      await ledger.write(life, { rows: 30, backMinutes: 50 });
-      await ledger.delete(life, 'h1');
+    async lead(clocked, ledger) {
+      await ledger.write(clocked, { rows: 60, backMinutes: 50 });
+      await clocked.advance('3h');
+      await ledger.write(clocked, { rows: 30, backMinutes: 50 });
+      await ledger.delete(clocked, 'h1');
     },
   },
   retile: {
     magneticDays: 30,
     writers: 0,
-    async lead(life, ledger) {
-      await ledger.write(life, { rows: 700, backMinutes: 50, hosts: 140 });
+    async lead(clocked, ledger) {
+      await ledger.write(clocked, { rows: 700, backMinutes: 50, hosts: 140 });
       // The seal takes the first step. The next one follows when the window is complete.
-      for (const by of ['3h', '40h']) await life.advance(by);
+      for (const by of ['3h', '40h']) await clocked.advance(by);
     },
   },
   merge: { magneticDays: 30, writers: 0, lead: writeNeighbours },
@@ -81,10 +85,10 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
 };
 
 /** Creates consecutive tiles of a few rows each. */
-async function writeNeighbours(life: Life, ledger: Ledger): Promise<void> {
+async function writeNeighbours(clocked: ClockedServer, ledger: Ledger): Promise<void> {
   for (let round = 0; round < 4; round++) {
-    await ledger.write(life, { rows: 8, backMinutes: 50 });
-    await life.advance('3h');
+    await ledger.write(clocked, { rows: 8, backMinutes: 50 });
+    await clocked.advance('3h');
   }
 }
 

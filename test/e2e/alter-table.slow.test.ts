@@ -4,11 +4,11 @@ import {
   UpdateScheduledQueryCommand,
 } from '@aws-sdk/client-timestream-query';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { type Life, startLife } from '../support/life.ts';
+import { type ClockedServer, startClockedServer } from '../support/clocked-server.ts';
 
 const MINUTE = 60_000;
 
-let life: Life;
+let clocked: ClockedServer;
 
 function reading(host: string, timeMs: number, values: Readonly<Record<string, number>>) {
   return {
@@ -23,43 +23,43 @@ function reading(host: string, timeMs: number, values: Readonly<Record<string, n
 }
 
 beforeAll(async () => {
-  life = await startLife({});
-  await life.createTable('sensors');
+  clocked = await startClockedServer({});
+  await clocked.createTable('sensors');
   for (let day = 0; day < 3; day++) {
-    const now = await life.now();
+    const now = await clocked.now();
     const rows = Array.from({ length: 60 }, (_, at) =>
       reading(`h${at % 3}`, now - at * MINUTE, { temprature: at, humidity: 2 * at }),
     );
-    await life.write('sensors', rows);
-    if (day < 2) await life.advance('1d');
+    await clocked.write('sensors', rows);
+    if (day < 2) await clocked.advance('1d');
   }
-  expect((await life.objects('tiles/')).length).toBeGreaterThan(0);
-  expect(await life.metric('tessera_memory_rows')).toBeGreaterThan(0);
+  expect((await clocked.objects('tiles/')).length).toBeGreaterThan(0);
+  expect(await clocked.metric('tessera_memory_rows')).toBeGreaterThan(0);
 });
-afterAll(() => life?.server.dispose());
+afterAll(() => clocked?.server.dispose());
 
 async function restart(): Promise<void> {
-  await life.server.stop();
-  life = await startLife({ dataDir: life.server.dataDir });
+  await clocked.server.stop();
+  clocked = await startClockedServer({ dataDir: clocked.server.dataDir });
 }
 
 test('comments are shown wherever tables and columns are described', async () => {
-  const plain = await life.rows('DESCRIBE life.sensors');
+  const plain = await clocked.rows('DESCRIBE life.sensors');
   expect(plain[0]).toHaveLength(3);
   const answer = [['true']];
   const text = "What the hall's sensors say";
   const quoted = text.replace("'", "''");
-  expect(await life.rows(`COMMENT ON TABLE life.sensors IS '${quoted}'`)).toEqual(answer);
-  expect(await life.rows("COMMENT ON COLUMN life.sensors.HUMIDITY IS '%'")).toEqual(answer);
+  expect(await clocked.rows(`COMMENT ON TABLE life.sensors IS '${quoted}'`)).toEqual(answer);
+  expect(await clocked.rows("COMMENT ON COLUMN life.sensors.HUMIDITY IS '%'")).toEqual(answer);
   await restart();
-  expect(await life.rows('DESCRIBE life.sensors')).toEqual(
+  expect(await clocked.rows('DESCRIBE life.sensors')).toEqual(
     plain.map((row) => [...row, row[0] === 'humidity' ? '%' : null]),
   );
   const ofTables = 'SELECT table_name, comment FROM system.metadata.table_comments';
-  expect(await life.rows(ofTables)).toEqual([['sensors', text]]);
+  expect(await clocked.rows(ofTables)).toEqual([['sensors', text]]);
   const ofColumns = 'SELECT column_name, comment FROM information_schema.columns';
-  expect(await life.rows(`${ofColumns} WHERE comment IS NOT NULL`)).toEqual([['humidity', '%']]);
-  const [[made] = ['']] = await life.rows('SHOW CREATE TABLE life.sensors');
+  expect(await clocked.rows(`${ofColumns} WHERE comment IS NOT NULL`)).toEqual([['humidity', '%']]);
+  const [[made] = ['']] = await clocked.rows('SHOW CREATE TABLE life.sensors');
   expect(made).toContain(`"humidity" double COMMENT '%'`);
   expect(made).toContain(`)\nCOMMENT '${quoted}'`);
 });
@@ -68,72 +68,72 @@ test('comments are shown wherever tables and columns are described', async () =>
 async function expectSums(column: string, of: 'host' | 'machine', sum: number, rows: number) {
   const answer = [[`${rows}`, `${sum}.0`]];
   const asked = `SELECT count(${column}), sum(${column}) FROM life.sensors`;
-  expect(await life.rows(asked)).toEqual(answer);
-  expect(await life.rows(`${asked} WHERE ${column} >= 0 AND random() < 2`)).toEqual(answer);
-  const groups = await life.rows(
+  expect(await clocked.rows(asked)).toEqual(answer);
+  expect(await clocked.rows(`${asked} WHERE ${column} >= 0 AND random() < 2`)).toEqual(answer);
+  const groups = await clocked.rows(
     `SELECT ${of}, sum(${column}) FROM life.sensors WHERE ${of} <> 'x' GROUP BY ${of} ORDER BY 1`,
   );
   expect(groups.map(([name]) => name)).toEqual(['h0', 'h1', 'h2']);
   expect(groups.reduce((all, [, each]) => all + Number(each), 0)).toBe(sum);
   const some = `SELECT ${column} FROM life.sensors WHERE ${of} = 'h1' AND ${column} IS NOT NULL`;
-  expect(await life.rows(some)).toHaveLength(rows / 3);
+  expect(await clocked.rows(some)).toHaveLength(rows / 3);
 }
 
 test('renaming a measure applies to stored rows at once, and clients may send the old name', async () => {
   const sum = 3 * ((59 * 60) / 2);
   await expectSums('temprature', 'host', sum, 180);
   const rename = 'ALTER TABLE life.sensors RENAME COLUMN temprature TO temperature';
-  expect(await life.rows(rename)).toEqual([['true']]);
+  expect(await clocked.rows(rename)).toEqual([['true']]);
   // An SDK may have retried it.
-  expect(await life.rows(rename)).toEqual([['true']]);
+  expect(await clocked.rows(rename)).toEqual([['true']]);
   await expectSums('temperature', 'host', sum, 180);
-  await expect(life.rows('SELECT temprature FROM life.sensors')).rejects.toThrow(
+  await expect(clocked.rows('SELECT temprature FROM life.sensors')).rejects.toThrow(
     /Column 'temprature' does not exist/,
   );
-  await expect(life.rows("COMMENT ON COLUMN life.sensors.temprature IS ''")).rejects.toThrow(
+  await expect(clocked.rows("COMMENT ON COLUMN life.sensors.temprature IS ''")).rejects.toThrow(
     /its name is 'temperature'/,
   );
-  const now = await life.now();
-  await life.write('sensors', [
+  const now = await clocked.now();
+  await clocked.write('sensors', [
     reading('h0', now + 1, { temprature: 1 }),
     reading('h1', now + 1, { temperature: 2 }),
     reading('h2', now + 1, { temprature: 3, humidity: 4 }),
   ]);
   await expectSums('temperature', 'host', sum + 6, 183);
   const both = reading('h0', now + 2, { temprature: 1, temperature: 2 });
-  await expect(life.write('sensors', [both])).rejects.toMatchObject({
+  await expect(clocked.write('sensors', [both])).rejects.toMatchObject({
     RejectedRecords: [{ Reason: expect.stringMatching(/temprature and temperature.*one column/) }],
   });
-  await life.advance('1d');
+  await clocked.advance('1d');
   await restart();
   await expectSums('temperature', 'host', sum + 6, 183);
 });
 
 test('series keep their identity when a dimension is renamed', async () => {
-  const before = await life.rows('SELECT count(*) FROM life.sensors');
-  const repeated = reading('h1', (await life.now()) - MINUTE, { humidity: 7 });
-  await life.write('sensors', [repeated]);
-  await life.rows('ALTER TABLE life.sensors RENAME COLUMN host TO machine');
+  const before = await clocked.rows('SELECT count(*) FROM life.sensors');
+  const repeated = reading('h1', (await clocked.now()) - MINUTE, { humidity: 7 });
+  await clocked.write('sensors', [repeated]);
+  await clocked.rows('ALTER TABLE life.sensors RENAME COLUMN host TO machine');
   const [host] = repeated.Dimensions;
   const renamed = { ...repeated, Dimensions: [{ ...host!, Name: 'machine' }] };
-  await life.write('sensors', [repeated, renamed]);
+  await clocked.write('sensors', [repeated, renamed]);
   const count = [[`${Number(before[0]?.[0]) + 1}`]];
-  expect(await life.rows('SELECT count(*) FROM life.sensors')).toEqual(count);
-  await life.advance('1d');
+  expect(await clocked.rows('SELECT count(*) FROM life.sensors')).toEqual(count);
+  await clocked.advance('1d');
   await restart();
-  expect(await life.rows('SELECT count(*) FROM life.sensors')).toEqual(count);
+  expect(await clocked.rows('SELECT count(*) FROM life.sensors')).toEqual(count);
   await expectSums('temperature', 'machine', 3 * ((59 * 60) / 2) + 6, 183);
 });
 
 test('a table cannot take the name of another', async () => {
-  await life.createTable('empty');
-  await expect(life.rows('ALTER TABLE life.empty RENAME TO sensors')).rejects.toThrow(
+  await clocked.createTable('empty');
+  await expect(clocked.rows('ALTER TABLE life.empty RENAME TO sensors')).rejects.toThrow(
     /already exists/,
   );
 });
 
 test('the dependencies of a scheduled query cannot be altered until it is disabled', async () => {
-  const { query } = life.server;
+  const { query } = clocked.server;
   const { Arn: ScheduledQueryArn } = await query.send(
     new CreateScheduledQueryCommand({
       Name: 'hourly',
@@ -160,55 +160,55 @@ test('the dependencies of a scheduled query cannot be altered until it is disabl
     'ALTER TABLE life.sensors RENAME TO readings',
     'ALTER TABLE life.empty RENAME TO results',
   ];
-  for (const sql of needed) await expect(life.rows(sql)).rejects.toThrow(/would fail.*hourly/);
-  await life.rows('ALTER TABLE life.sensors RENAME COLUMN humidity TO damp');
-  await life.rows('ALTER TABLE life.sensors RENAME COLUMN damp TO humidity');
+  for (const sql of needed) await expect(clocked.rows(sql)).rejects.toThrow(/would fail.*hourly/);
+  await clocked.rows('ALTER TABLE life.sensors RENAME COLUMN humidity TO damp');
+  await clocked.rows('ALTER TABLE life.sensors RENAME COLUMN damp TO humidity');
   await query.send(new UpdateScheduledQueryCommand({ ScheduledQueryArn, State: 'DISABLED' }));
-  await life.rows('ALTER TABLE life.empty RENAME TO results');
+  await clocked.rows('ALTER TABLE life.empty RENAME TO results');
 });
 
 test('a dropped column is gone, and writing to its name creates a new column', async () => {
-  const count = await life.rows('SELECT count(*) FROM life.sensors');
-  await life.rows('ALTER TABLE life.sensors DROP COLUMN humidity');
-  const names = async () => (await life.rows('DESCRIBE life.sensors')).map(([name]) => name);
+  const count = await clocked.rows('SELECT count(*) FROM life.sensors');
+  await clocked.rows('ALTER TABLE life.sensors DROP COLUMN humidity');
+  const names = async () => (await clocked.rows('DESCRIBE life.sensors')).map(([name]) => name);
   expect(await names()).toEqual(['machine', 'measure_name', 'time', 'temperature']);
-  const now = await life.now();
+  const now = await clocked.now();
   const { MeasureValues: _, ...record } = reading('h0', now, {});
   const text = [{ Name: 'humidity', Value: 'damp', Type: 'VARCHAR' as const }];
-  await life.write('sensors', [{ ...record, MeasureValues: text }]);
+  await clocked.write('sensors', [{ ...record, MeasureValues: text }]);
   const asked = 'SELECT humidity, count(*) FROM life.sensors GROUP BY humidity ORDER BY 2';
   const groups = [
     ['damp', '1'],
     [null, `${count[0]?.[0]}`],
   ];
-  expect(await life.rows(asked)).toEqual(groups);
-  await life.advance('1d');
+  expect(await clocked.rows(asked)).toEqual(groups);
+  await clocked.advance('1d');
   await restart();
-  expect(await life.rows(asked)).toEqual(groups);
+  expect(await clocked.rows(asked)).toEqual(groups);
   // Rows without any measure are still rows.
-  await life.rows('ALTER TABLE life.sensors DROP COLUMN humidity');
-  await life.rows('ALTER TABLE life.sensors DROP COLUMN temperature');
-  await life.advance('1d');
-  expect(await life.rows('SELECT count(*) FROM life.sensors')).toEqual([
+  await clocked.rows('ALTER TABLE life.sensors DROP COLUMN humidity');
+  await clocked.rows('ALTER TABLE life.sensors DROP COLUMN temperature');
+  await clocked.advance('1d');
+  expect(await clocked.rows('SELECT count(*) FROM life.sensors')).toEqual([
     [`${Number(count[0]?.[0]) + 1}`],
   ]);
 });
 
 test('a former name gets a column of its own when it is dropped', async () => {
-  const now = await life.now();
-  await life.write('sensors', [reading('h0', now, { speed: 1 })]);
-  await life.rows('ALTER TABLE life.sensors RENAME COLUMN speed TO rpm');
-  await life.rows('ALTER TABLE life.sensors DROP COLUMN speed');
-  await life.write('sensors', [reading('h0', now + 1, { speed: 2, rpm: 3 })]);
+  const now = await clocked.now();
+  await clocked.write('sensors', [reading('h0', now, { speed: 1 })]);
+  await clocked.rows('ALTER TABLE life.sensors RENAME COLUMN speed TO rpm');
+  await clocked.rows('ALTER TABLE life.sensors DROP COLUMN speed');
+  await clocked.write('sensors', [reading('h0', now + 1, { speed: 2, rpm: 3 })]);
   const asked = 'SELECT rpm, speed FROM life.sensors WHERE rpm IS NOT NULL ORDER BY time';
-  expect(await life.rows(asked)).toEqual([
+  expect(await clocked.rows(asked)).toEqual([
     ['1.0', null],
     ['3.0', '2.0'],
   ]);
 });
 
 test('the audit log records who altered a table', () => {
-  expect(life.server.log()).toMatch(
+  expect(clocked.server.log()).toMatch(
     /"trail":"change","operation":"UpdateTable".*"resource":"database\/life\/table\/sensors"/,
   );
 });
@@ -227,5 +227,5 @@ test.each([
   ['ALTER TABLE life.sensors RENAME TO "x y"', /characters that are not allowed/],
   ['ALTER TABLE life.sensors RENAME TO nowhere.sensors', /nowhere/],
 ])('an invalid statement changes nothing: %.60s', async (sql, message) => {
-  await expect(life.rows(sql)).rejects.toThrow(message);
+  await expect(clocked.rows(sql)).rejects.toThrow(message);
 });

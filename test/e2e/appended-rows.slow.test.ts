@@ -2,25 +2,25 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { type Life, startLife } from '../support/life.ts';
+import { type ClockedServer, startClockedServer } from '../support/clocked-server.ts';
 import { makeDataDir, runCommand } from '../support/tessera.ts';
 
-let life: Life;
+let clocked: ClockedServer;
 let files: string;
 
 beforeAll(async () => {
-  [life, files] = await Promise.all([startLife({ tileRows: 5000 }), makeDataDir()]);
+  [clocked, files] = await Promise.all([startClockedServer({ tileRows: 5000 }), makeDataDir()]);
   await run('CREATE SCHEMA db');
 });
 afterAll(async () => {
-  await life.server.dispose();
+  await clocked.server.dispose();
   rmSync(files, { recursive: true });
 });
 
 /** Returns the rows of the last statement, with commas between values and spaces between rows. */
 async function run(...statements: readonly string[]): Promise<string> {
   let text = '';
-  for (const sql of statements) text = (await life.rows(sql)).join(' ');
+  for (const sql of statements) text = (await clocked.rows(sql)).join(' ');
   return text;
 }
 
@@ -29,7 +29,7 @@ const upTo = (count: number) => Array.from({ length: count }, (_, at) => at + 1)
 
 describe('the order of arrival', () => {
   async function writeLines(table: string, values: readonly number[]): Promise<void> {
-    const { url, accessKeyId, secretAccessKey } = life.server;
+    const { url, accessKeyId, secretAccessKey } = clocked.server;
     const response = await fetch(`${url}/write?db=db&rp=${table}&precision=s`, {
       method: 'POST',
       body: values.map((v) => `metrics,host=a v=${v}i 1767571200`).join('\n'),
@@ -72,8 +72,8 @@ describe('the order of arrival', () => {
     for (const v of upTo(50).slice(40)) await writeLines('log', [v]);
     await run(`INSERT INTO db.log SELECT ${DAY}, 'a', n FROM UNNEST(sequence(51, 90)) AS t(n)`);
     await expectOrder('log', upTo(90));
-    await life.advance('2d');
-    expect(await life.objects('tiles')).not.toEqual([]);
+    await clocked.advance('2d');
+    expect(await clocked.objects('tiles')).not.toEqual([]);
     await writeLines('log', [91, 92]);
     await expectOrder('log', upTo(92));
 
@@ -94,10 +94,10 @@ describe('the order of arrival', () => {
     expect(await run('SELECT count(*) FROM db.log GROUP BY time ORDER BY time')).toBe('83');
     const times = 'SELECT time FROM db.log';
     for (const distinct of [`SELECT DISTINCT * FROM (${times})`, `${times} UNION ${times}`])
-      expect(await life.rows(`SELECT * FROM (${distinct}) ORDER BY 1`)).toHaveLength(1);
+      expect(await clocked.rows(`SELECT * FROM (${distinct}) ORDER BY 1`)).toHaveLength(1);
     expect(await run(`SELECT count(*) FROM db.log WHERE time IN (${times})`)).toBe('83');
     for (const rows of ['db.log', 'db.log_view', '(TABLE db.log)', 'db.log AS t (a, b, c, d)'])
-      expect((await life.rows(`SELECT * FROM ${rows} ORDER BY 3`))[0]).toHaveLength(4);
+      expect((await clocked.rows(`SELECT * FROM ${rows} ORDER BY 3`))[0]).toHaveLength(4);
   });
 });
 
@@ -114,7 +114,7 @@ describe('an import', () => {
     const { code, stderr } = await runCommand([
       ...['import', folder, '--table', `db.${table}`, '--create', '--append-only'],
       ...['--progress', `${folder}.json`, '--rejected', `${folder}.csv`],
-      ...['--data', life.server.dataDir],
+      ...['--data', clocked.server.dataDir],
     ]);
     expect(code, stderr).toBe(0);
     return await run(`SELECT v FROM db.${table} ORDER BY time`);

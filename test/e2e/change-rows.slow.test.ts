@@ -5,35 +5,35 @@
 import { QueryCommand } from '@aws-sdk/client-timestream-query';
 import { TimestreamWriteClient, WriteRecordsCommand } from '@aws-sdk/client-timestream-write';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { type Life, point, startLife } from '../support/life.ts';
+import { type ClockedServer, point, startClockedServer } from '../support/clocked-server.ts';
 
 const HOSTS = 5;
 const MINUTE = 60_000;
 
 /** The value of each row that is left, by host and time. */
 const left = new Map<string, { readonly host: string; readonly value: number }>();
-let life: Life;
+let clocked: ClockedServer;
 
 beforeAll(async () => {
-  life = await startLife({ tileRows: 500 });
-  await life.createTable('loads', {
+  clocked = await startClockedServer({ tileRows: 500 });
+  await clocked.createTable('loads', {
     MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true },
   });
   // Six days of rows: the older ones are in objects by the end, the newest are in memory.
   for (let day = 0; day < 6; day++) {
-    const now = await life.now();
+    const now = await clocked.now();
     const rows = Array.from({ length: 300 }, (_, at) => {
       const [host, timeMs] = [`h${at % HOSTS}`, now - at * MINUTE];
       left.set(`${host} ${timeMs}`, { host, value: at });
       return point(host, timeMs, at);
     });
-    await life.write('loads', rows);
-    if (day < 5) await life.advance('1d');
+    await clocked.write('loads', rows);
+    if (day < 5) await clocked.advance('1d');
   }
-  expect((await life.objects('tiles/')).length).toBeGreaterThan(1);
-  expect(await life.metric('tessera_memory_rows')).toBeGreaterThan(0);
+  expect((await clocked.objects('tiles/')).length).toBeGreaterThan(1);
+  expect(await clocked.metric('tessera_memory_rows')).toBeGreaterThan(0);
 });
-afterAll(() => life?.server.dispose());
+afterAll(() => clocked?.server.dispose());
 
 /** Runs queries that are served by the tile index, summaries, kernels and SQL. */
 async function expectLeft(): Promise<void> {
@@ -44,13 +44,13 @@ async function expectLeft(): Promise<void> {
     const some = values.filter(({ host }) => host === name);
     return [name, `${some.length}`, `${sumOf(some)}`];
   });
-  expect(await life.rows('SELECT count(*) FROM life.loads')).toEqual([[`${values.length}`]]);
+  expect(await clocked.rows('SELECT count(*) FROM life.loads')).toEqual([[`${values.length}`]]);
   const grouped = 'SELECT host, count(*), sum(measure_value::bigint) FROM life.loads GROUP BY host';
-  expect(await life.rows(`${grouped} ORDER BY host`)).toEqual(groups);
-  const rows = await life.rows('SELECT host, to_milliseconds(time) FROM life.loads');
+  expect(await clocked.rows(`${grouped} ORDER BY host`)).toEqual(groups);
+  const rows = await clocked.rows('SELECT host, to_milliseconds(time) FROM life.loads');
   expect(rows.map(([host, timeMs]) => `${host} ${timeMs}`).sort()).toEqual([...left.keys()].sort());
   const sql = "SELECT count(*) FROM life.loads WHERE concat(host, '') <> '' AND random() < 2";
-  expect(await life.rows(sql)).toEqual([[`${values.length}`]]);
+  expect(await clocked.rows(sql)).toEqual([[`${values.length}`]]);
 }
 
 async function expectDeleted(condition: string, isTaken: (value: number, host: string) => boolean) {
@@ -58,11 +58,11 @@ async function expectDeleted(condition: string, isTaken: (value: number, host: s
   expect(taken.length).toBeGreaterThan(0);
   const statement = `DELETE FROM life.loads WHERE ${condition}`;
   const answer = [[`${taken.length}`]];
-  expect(await life.rows(`EXPLAIN ${statement}`)).toEqual(answer);
-  expect(await life.rows(statement)).toEqual(answer);
+  expect(await clocked.rows(`EXPLAIN ${statement}`)).toEqual(answer);
+  expect(await clocked.rows(statement)).toEqual(answer);
   for (const [key] of taken) left.delete(key);
   await expectLeft();
-  expect(await life.rows(statement)).toEqual([['0']]);
+  expect(await clocked.rows(statement)).toEqual([['0']]);
 }
 
 test('rows are deleted by dimensions and measures, in memory and in objects', async () => {
@@ -76,7 +76,7 @@ test('rows are deleted by dimensions and measures, in memory and in objects', as
 });
 
 test('the audit log records who deleted how many rows', () => {
-  expect(life.server.log()).toMatch(
+  expect(clocked.server.log()).toMatch(
     /"operation":"DeleteRecords",.*"address":"127.0.0.1","requestId":"\w+","rows":[1-9]\d*,/,
   );
 });
@@ -85,7 +85,7 @@ test('an automatic client retry does not resurrect deleted rows', async () => {
   const [[key, { host, value }] = ['', { host: '', value: 0 }]] = left;
   const timeMs = Number(key.split(' ')[1]);
   const condition = `host = '${host}' AND time = from_milliseconds(${timeMs})`;
-  const { url: endpoint, accessKeyId, secretAccessKey } = life.server;
+  const { url: endpoint, accessKeyId, secretAccessKey } = clocked.server;
   const command = new WriteRecordsCommand({
     DatabaseName: 'life',
     TableName: 'loads',
@@ -102,7 +102,7 @@ test('an automatic client retry does not resurrect deleted rows', async () => {
     (next) => async (request) => {
       const answer = await next(request);
       if (attempts++ > 0) return answer;
-      expect(await life.rows(`DELETE FROM life.loads WHERE ${condition}`)).toEqual([['1']]);
+      expect(await clocked.rows(`DELETE FROM life.loads WHERE ${condition}`)).toEqual([['1']]);
       throw Object.assign(new Error('the answer is lost'), { code: 'ECONNRESET' });
     },
     { step: 'finalizeRequest', priority: 'low' },
@@ -112,21 +112,21 @@ test('an automatic client retry does not resurrect deleted rows', async () => {
   left.delete(key);
   await expectLeft();
   // A deleted row that comes in a new request is stored.
-  await life.write('loads', [point(host, timeMs, value)]);
+  await clocked.write('loads', [point(host, timeMs, value)]);
   left.set(key, { host, value });
   await expectLeft();
 });
 
 test('background work does not resurrect deleted rows, and their files are removed after a day', async () => {
-  await life.advance('2h');
+  await clocked.advance('2h');
   await expectLeft();
-  await life.advance('25h');
+  await clocked.advance('25h');
   await expectLeft();
-  expect(await life.rows('UNDELETE FROM life.loads WHERE true')).toEqual([['0']]);
-  const files = await life.objects('tiles/');
-  expect(await life.metric('tessera_magnetic_objects')).toBe(files.length);
-  await life.server.stop();
-  life = await startLife({ tileRows: 500, dataDir: life.server.dataDir });
+  expect(await clocked.rows('UNDELETE FROM life.loads WHERE true')).toEqual([['0']]);
+  const files = await clocked.objects('tiles/');
+  expect(await clocked.metric('tessera_magnetic_objects')).toBe(files.length);
+  await clocked.server.stop();
+  clocked = await startClockedServer({ tileRows: 500, dataDir: clocked.server.dataDir });
   await expectLeft();
 });
 
@@ -135,15 +135,15 @@ test('an UPDATE changes measures, and runs only once if the request is retried',
     "UPDATE life.loads SET measure_value::bigint = measure_value::bigint - 1000 WHERE host = 'h0'";
   const command = { QueryString, ClientToken: 'c'.repeat(40) };
   const ask = async () => {
-    const { Rows } = await life.server.query.send(new QueryCommand(command));
+    const { Rows } = await clocked.server.query.send(new QueryCommand(command));
     return Rows?.[0]?.Data?.[0]?.ScalarValue;
   };
   const changed = [...left].filter(([, { host }]) => host === 'h0');
   for (const [key, { host, value }] of changed) left.set(key, { host, value: value - 1000 });
   expect(await ask()).toBe(`${changed.length}`);
   await expectLeft();
-  await life.server.stop();
-  life = await startLife({ tileRows: 500, dataDir: life.server.dataDir });
+  await clocked.server.stop();
+  clocked = await startClockedServer({ tileRows: 500, dataDir: clocked.server.dataDir });
   expect(await ask()).toBe(`${changed.length}`);
   await expectLeft();
 });
@@ -151,7 +151,7 @@ test('an UPDATE changes measures, and runs only once if the request is retried',
 test('back-to-back mutations respect pending deletion lists, which are later removed', async () => {
   const value = 'measure_value::bigint';
   const change = (sql: string, remainder: number, how = '') =>
-    life.rows(`${sql} WHERE ${value} > 0 AND ${value} % 7 = ${remainder}${how}`);
+    clocked.rows(`${sql} WHERE ${value} > 0 AND ${value} % 7 = ${remainder}${how}`);
   await change('DELETE FROM life.loads', 1);
   await change('DELETE FROM life.loads', 2);
   await change('DELETE FROM life.loads', 3);
@@ -165,11 +165,11 @@ test('back-to-back mutations respect pending deletion lists, which are later rem
     if (row.value % 7 === 4) left.set(key, { ...row, value: row.value + 700 });
   }
   await expectLeft();
-  await life.advance('25h');
+  await clocked.advance('25h');
   await expectLeft();
-  const tiles = await life.rows('SHOW TILES FROM life.loads');
+  const tiles = await clocked.rows('SHOW TILES FROM life.loads');
   const objects = tiles.reduce((sum, tile) => sum + Number(tile[9]), 0);
-  expect(await life.metric('tessera_magnetic_objects')).toBe(objects);
+  expect(await clocked.metric('tessera_magnetic_objects')).toBe(objects);
 });
 
 test.each([
@@ -188,29 +188,29 @@ test.each([
     /cannot contain aggregations/,
   ],
 ])('an invalid statement changes nothing: %s', async (sql, message) => {
-  await expect(life.rows(sql)).rejects.toThrow(message);
+  await expect(clocked.rows(sql)).rejects.toThrow(message);
   await expectLeft();
 });
 
 test('a mutation selects rows by a value that looks like generated SQL', async () => {
   const host = 'tile_scan(0)';
-  await life.createTable('quoted');
-  const now = await life.now();
-  await life.write('quoted', [point(host, now, 1), point('other', now, 2)]);
-  expect(await life.rows(`DELETE FROM life.quoted WHERE host = '${host}'`)).toEqual([['1']]);
-  expect(await life.rows('SELECT host FROM life.quoted')).toEqual([['other']]);
+  await clocked.createTable('quoted');
+  const now = await clocked.now();
+  await clocked.write('quoted', [point(host, now, 1), point('other', now, 2)]);
+  expect(await clocked.rows(`DELETE FROM life.quoted WHERE host = '${host}'`)).toEqual([['1']]);
+  expect(await clocked.rows('SELECT host FROM life.quoted')).toEqual([['other']]);
 });
 
 test('the retry of a DELETE that found nothing leaves the rows that were written since', async () => {
-  await life.createTable('retried');
-  await life.write('retried', [point('other', await life.now(), 1)]);
+  await clocked.createTable('retried');
+  await clocked.write('retried', [point('other', await clocked.now(), 1)]);
   const QueryString = "DELETE FROM life.retried WHERE host = 'later'";
   const command = { QueryString, ClientToken: 'd'.repeat(40) };
-  const ask = async () => (await life.server.query.send(new QueryCommand(command))).Rows;
+  const ask = async () => (await clocked.server.query.send(new QueryCommand(command))).Rows;
   expect(await ask()).toEqual([{ Data: [{ ScalarValue: '0' }] }]);
-  await life.write('retried', [point('later', await life.now(), 2)]);
-  await life.server.stop();
-  life = await startLife({ tileRows: 500, dataDir: life.server.dataDir });
+  await clocked.write('retried', [point('later', await clocked.now(), 2)]);
+  await clocked.server.stop();
+  clocked = await startClockedServer({ tileRows: 500, dataDir: clocked.server.dataDir });
   expect(await ask()).toEqual([{ Data: [{ ScalarValue: '0' }] }]);
-  expect(await life.rows('SELECT count(*) FROM life.retried')).toEqual([['2']]);
+  expect(await clocked.rows('SELECT count(*) FROM life.retried')).toEqual([['2']]);
 });

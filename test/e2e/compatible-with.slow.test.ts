@@ -1,7 +1,7 @@
 /** `--compatible-with` holds back what ends a rollback, and everything resumes without it. */
 import { rm } from 'node:fs/promises';
 import { expect, onTestFinished, test } from 'vitest';
-import { createDatabase, startLife } from '../support/life.ts';
+import { createDatabase, startClockedServer } from '../support/clocked-server.ts';
 import { FLEET_ROWS, loadFleet, objectsOfAHost, sumOfFleet } from '../support/small-fleet.ts';
 import { makeDataDir, runCommand } from '../support/tessera.ts';
 
@@ -11,29 +11,29 @@ const CREATE_VIEW =
 test('tiles that were offloaded while re-tiling was held back are re-tiled afterwards', async () => {
   const dataDir = await makeDataDir();
   const start = (...args: string[]) =>
-    startLife({ tileRows: 1000, dataDir, args: ['--resident-tiles', '0', ...args] });
+    startClockedServer({ tileRows: 1000, dataDir, args: ['--resident-tiles', '0', ...args] });
   const doctor = async () => (await runCommand(['doctor', '--data', dataDir])).stdout;
-  let life = await start('--compatible-with', '0.4.0');
+  let clocked = await start('--compatible-with', '0.4.0');
   onTestFinished(async () => {
-    await life.server.kill();
+    await clocked.server.kill();
     await rm(dataDir, { recursive: true, force: true });
   });
-  await createDatabase(life.server);
-  await loadFleet(life);
-  await life.advance('1h');
-  expect(await objectsOfAHost(life)).toBeGreaterThan(16);
-  expect(await life.metric('tessera_magnetic_offloaded_tiles')).toBeGreaterThan(16);
-  await expect(life.rows(CREATE_VIEW)).rejects.toThrow('without --compatible-with');
-  expect(life.server.log()).toContain('compatible-with is set');
+  await createDatabase(clocked.server);
+  await loadFleet(clocked);
+  await clocked.advance('1h');
+  expect(await objectsOfAHost(clocked)).toBeGreaterThan(16);
+  expect(await clocked.metric('tessera_magnetic_offloaded_tiles')).toBeGreaterThan(16);
+  await expect(clocked.rows(CREATE_VIEW)).rejects.toThrow('without --compatible-with');
+  expect(clocked.server.log()).toContain('compatible-with is set');
   expect(await doctor()).toContain('It stays compatible with 0.4.0');
-  expect(await life.server.stop()).toBe(0);
+  expect(await clocked.server.stop()).toBe(0);
 
-  life = await start();
-  await life.advance('3h');
-  await life.advance('1h');
-  expect(await objectsOfAHost(life)).toBeLessThanOrEqual(2);
-  expect(await sumOfFleet(life)).toBe(FLEET_ROWS);
-  expect(life.server.log().match(/inlined a manifest to re-tile/g)).toHaveLength(1);
-  await life.rows(CREATE_VIEW);
+  clocked = await start();
+  await clocked.advance('3h');
+  await clocked.advance('1h');
+  expect(await objectsOfAHost(clocked)).toBeLessThanOrEqual(2);
+  expect(await sumOfFleet(clocked)).toBe(FLEET_ROWS);
+  expect(clocked.server.log().match(/inlined a manifest to re-tile/g)).toHaveLength(1);
+  await clocked.rows(CREATE_VIEW);
   expect(await doctor()).not.toContain('compatible');
 });

@@ -2,20 +2,20 @@
 import { randomBytes } from 'node:crypto';
 import { rm } from 'node:fs/promises';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { type Life, point, startLife } from '../support/life.ts';
+import { type ClockedServer, point, startClockedServer } from '../support/clocked-server.ts';
 import { makeDataDir } from '../support/tessera.ts';
 import { tracesInFolder } from '../support/traces.ts';
 
 /** Compression leaves strings without repetition unchanged. */
 const SECRET = randomBytes(40).toString('base64url');
 
-let life: Life;
+let clocked: ClockedServer;
 
 beforeAll(async () => {
-  life = await startLife({});
-  for (const table of ['people', 'others']) await life.createTable(table);
+  clocked = await startClockedServer({});
+  for (const table of ['people', 'others']) await clocked.createTable(table);
 });
-afterAll(() => life?.server.dispose());
+afterAll(() => clocked?.server.dispose());
 
 const secret = (timeMs: number) => ({
   // The metadata lists the values of a low-cardinality dimension.
@@ -25,60 +25,69 @@ const secret = (timeMs: number) => ({
   MeasureValueType: 'VARCHAR' as const,
 });
 
-const traces = () => tracesInFolder(life.server.dataDir, SECRET);
+const traces = () => tracesInFolder(clocked.server.dataDir, SECRET);
 
 test('a permanent DELETE leaves no trace in logs or objects, and cannot be undone', async () => {
-  const now = await life.now();
+  const now = await clocked.now();
   const rows = Array.from({ length: 50 }, (_, at) => point(`h${at}`, now - at, at));
-  await life.write('people', [...rows, secret(now - 100)]);
-  await life.write('others', rows);
-  await life.advance('2d');
-  await life.write('people', [secret(await life.now())]);
+  await clocked.write('people', [...rows, secret(now - 100)]);
+  await clocked.write('others', rows);
+  await clocked.advance('2d');
+  await clocked.write('people', [secret(await clocked.now())]);
   const of = "FROM life.people WHERE measure_name = 'note'";
-  expect(await life.rows(`DELETE ${of}`)).toEqual([['2']]);
+  expect(await clocked.rows(`DELETE ${of}`)).toEqual([['2']]);
   const before = await traces();
   for (const trace of [/^log\/shard-0\//, /^log\/metadata\//, /\.parquet$/]) {
     expect(before).toContainEqual(expect.stringMatching(trace));
   }
   // Rows that were deleted before count, too.
-  expect(await life.rows(`DELETE ${of} PERMANENTLY`)).toEqual([['2']]);
+  expect(await clocked.rows(`DELETE ${of} PERMANENTLY`)).toEqual([['2']]);
   const done = '"table":"life.people","seconds":';
-  await expect.poll(() => life.server.log(), { timeout: 60_000 }).toContain(done);
+  await expect.poll(() => clocked.server.log(), { timeout: 60_000 }).toContain(done);
   expect(await traces()).toEqual([]);
-  await expect(life.rows(`UNDELETE ${of}`)).rejects.toThrow(
+  await expect(clocked.rows(`UNDELETE ${of}`)).rejects.toThrow(
     'What was deleted PERMANENTLY cannot be brought back.',
   );
-  expect(await life.rows('SELECT count(*) FROM life.people')).toEqual([['50']]);
-  expect(await life.rows('SELECT count(*) FROM life.others')).toEqual([['50']]);
-  await life.server.stop();
-  life = await startLife({ dataDir: life.server.dataDir });
-  expect(await life.rows('SELECT count(*) FROM life.people')).toEqual([['50']]);
+  expect(await clocked.rows('SELECT count(*) FROM life.people')).toEqual([['50']]);
+  expect(await clocked.rows('SELECT count(*) FROM life.others')).toEqual([['50']]);
+  await clocked.server.stop();
+  clocked = await startClockedServer({ dataDir: clocked.server.dataDir });
+  expect(await clocked.rows('SELECT count(*) FROM life.people')).toEqual([['50']]);
 });
 
-const erased = (table: string) => life.server.log().includes(`"table":"life.${table}","seconds":`);
+const erased = (table: string) =>
+  clocked.server.log().includes(`"table":"life.${table}","seconds":`);
 
 test('a restart does not repeat an erasure, and an Iceberg snapshot delays only its table', async () => {
   const backup = await makeDataDir();
   onTestFinished(() => rm(backup, { recursive: true, force: true }));
-  await life.server.stop();
-  life = await startLife({ dataDir: life.server.dataDir, args: ['--backup', backup] });
-  const { url, accessKeyId, secretAccessKey } = life.server;
+  await clocked.server.stop();
+  clocked = await startClockedServer({
+    dataDir: clocked.server.dataDir,
+    args: ['--backup', backup],
+  });
+  const { url, accessKeyId, secretAccessKey } = clocked.server;
   const headers = { authorization: `Bearer ${accessKeyId}:${secretAccessKey}` };
   for (const table of ['read', 'unread']) {
-    await life.createTable(table);
-    await life.write(table, [secret(await life.now())]);
+    await clocked.createTable(table);
+    await clocked.write(table, [secret(await clocked.now())]);
   }
   expect((await fetch(`${url}/v1/namespaces/life/tables/read`, { headers })).status).toBe(200);
   for (const table of ['read', 'unread']) {
-    expect(await life.rows(`DELETE FROM life."${table}" WHERE true PERMANENTLY`)).toEqual([['1']]);
+    expect(await clocked.rows(`DELETE FROM life."${table}" WHERE true PERMANENTLY`)).toEqual([
+      ['1'],
+    ]);
   }
   await expect.poll(() => erased('unread'), { timeout: 120_000 }).toBe(true);
   expect([erased('read'), erased('people')]).toEqual([false, false]);
 
   // Snapshots end with the process, and the next one finishes the erasure.
-  await life.server.stop();
-  life = await startLife({ dataDir: life.server.dataDir, args: ['--backup', backup] });
+  await clocked.server.stop();
+  clocked = await startClockedServer({
+    dataDir: clocked.server.dataDir,
+    args: ['--backup', backup],
+  });
   await expect.poll(() => erased('read'), { timeout: 120_000 }).toBe(true);
   expect(await traces()).toEqual([]);
-  await life.server.stop();
+  await clocked.server.stop();
 });

@@ -5,30 +5,30 @@
 import { mkdir, readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { type Life, point, startLife } from '../support/life.ts';
+import { type ClockedServer, point, startClockedServer } from '../support/clocked-server.ts';
 import { makeDataDir, runCommand } from '../support/tessera.ts';
 
 const DELETED = "FROM life.loads WHERE host = 'h1'";
 
-let life: Life;
+let clocked: ClockedServer;
 /** Holds the backup, the exports and the restored data. */
 let directory: string;
 
 beforeAll(async () => {
   directory = await makeDataDir();
-  life = await startLife({ args: ['--backup', join(directory, 'backup')] });
-  await life.createTable('loads');
+  clocked = await startClockedServer({ args: ['--backup', join(directory, 'backup')] });
+  await clocked.createTable('loads');
   // Old rows are in objects, new ones in memory.
   for (const _ of ['old', 'new']) {
-    const now = await life.now();
+    const now = await clocked.now();
     const rows = Array.from({ length: 120 }, (_, at) => point(`h${at % 4}`, now - at, at));
-    await life.write('loads', rows);
-    await life.advance('1d');
+    await clocked.write('loads', rows);
+    await clocked.advance('1d');
   }
-  expect(await life.rows(`DELETE ${DELETED}`)).toEqual([['60']]);
+  expect(await clocked.rows(`DELETE ${DELETED}`)).toEqual([['60']]);
 });
 afterAll(async () => {
-  await life?.server.dispose();
+  await clocked?.server.dispose();
   await rm(directory, { recursive: true, force: true });
 });
 
@@ -44,9 +44,9 @@ async function linesIn(path: string): Promise<readonly string[]> {
 
 test('UNLOAD and export contain only the remaining rows', async () => {
   const options = "WITH (format = 'CSV', compression = 'NONE', include_header = 'true')";
-  const { dataDir } = life.server;
+  const { dataDir } = clocked.server;
   await mkdir(join(dataDir, 'buckets', 'results'), { recursive: true });
-  await life.rows(`UNLOAD (SELECT host FROM life.loads) TO 's3://results/' ${options}`);
+  await clocked.rows(`UNLOAD (SELECT host FROM life.loads) TO 's3://results/' ${options}`);
   const unloaded = await linesIn(join(dataDir, 'buckets', 'results'));
   const to = join(directory, 'export');
   const table = ['--database', 'life', '--table', 'loads'];
@@ -59,7 +59,7 @@ test('UNLOAD and export contain only the remaining rows', async () => {
 });
 
 test('a restored backup has the remaining rows, and can undelete the others', async () => {
-  await life.server.stop();
+  await clocked.server.stop();
   const into = join(directory, 'restored');
   const { code, stderr } = await runCommand([
     'backup',
@@ -70,7 +70,7 @@ test('a restored backup has the remaining rows, and can undelete the others', as
   ]);
   expect(stderr).not.toContain('error');
   expect(code).toBe(0);
-  const restored = await startLife({ dataDir: into });
+  const restored = await startClockedServer({ dataDir: into });
   try {
     expect(await restored.rows('SELECT count(*) FROM life.loads')).toEqual([['180']]);
     expect(await restored.rows(`UNDELETE ${DELETED}`)).toEqual([['60']]);

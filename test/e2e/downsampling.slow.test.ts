@@ -3,20 +3,20 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { scaled } from '../harness/scale.ts';
 import { differenceOf, matrixOf, promqlClient, type Query } from '../promql/client.ts';
 import { RandomMetrics } from '../promql/random-queries.ts';
-import { type Life, startLife } from '../support/life.ts';
+import { type ClockedServer, startClockedServer } from '../support/clocked-server.ts';
 import type { SentSeries } from '../support/messages.ts';
 import { testSeed } from '../support/test-seed.ts';
 
 const WHOLE_BINS = `rate increase delta ${'avg count first last max min present sum absent'.replace(/\w+/g, '$&_over_time')}`;
 const ESTIMATED = /estimated from downsampled data/;
 
-let life: Life;
+let clocked: ClockedServer;
 /** In seconds. */
 let start: number;
 let random: RandomMetrics;
 
-const client = (table: string) => promqlClient(life.server, `life/${table}`);
-const sql = async (text: string) => (await life.rows(text)).join(' ');
+const client = (table: string) => promqlClient(clocked.server, `life/${table}`);
+const sql = async (text: string) => (await clocked.rows(text)).join(' ');
 const range = (query: string, step: number, shift = 0): Query => ({
   query,
   start: start + shift,
@@ -57,14 +57,14 @@ function wholeBins(seconds: number): readonly Query[] {
 }
 
 beforeAll(async () => {
-  life = await startLife({ tileRows: 400, args: ['--object-cache-limit', '1'] });
-  start = Math.floor((await life.now()) / 3_600_000 - 1) * 3600;
+  clocked = await startClockedServer({ tileRows: 400, args: ['--object-cache-limit', '1'] });
+  start = Math.floor((await clocked.now()) / 3_600_000 - 1) * 3600;
   random = new RandomMetrics(testSeed, start);
   for (const [table, retention] of [
     ['hot', 'memory_retention = 8000h'],
     ['long', 'retention = 10d'],
   ]) {
-    await life.createTable(table!);
+    await clocked.createTable(table!);
     await sql(`ALTER TABLE life.${table} SET PROPERTIES magnetic_writes = true, ${retention}`);
   }
   const samples = Array.from(
@@ -83,11 +83,11 @@ beforeAll(async () => {
   await sql(
     'CREATE MATERIALIZED VIEW life.fine WITH (retention = 30d) AS DOWNSAMPLE life.long EVERY 1m',
   );
-  await life.advance('1d');
+  await clocked.advance('1d');
   await sql('CREATE MATERIALIZED VIEW life.coarse AS DOWNSAMPLE life.long EVERY 5m');
-  await life.advance('1s');
+  await clocked.advance('1s');
 }, 300_000);
-afterAll(() => life.server.dispose());
+afterAll(() => clocked.server.dispose());
 
 test('a query takes the coarsest view that gives the exact result', async () => {
   for (const [window, step, table] of [
@@ -96,7 +96,7 @@ test('a query takes the coarsest view that gives the exact result', async () => 
     ['10m', '7s', 'long'],
   ]) {
     const times = `from_unixtime(${start + 600}), from_unixtime(${start + 1500}), ${step}`;
-    const plan = await life.explain(
+    const plan = await clocked.explain(
       `SELECT * FROM promql(life.long, 'rate(steady:total[${window}])', ${times})`,
     );
     expect(/life\.(coarse|fine)/.exec(plan)?.[1] ?? 'long').toBe(table);
@@ -137,7 +137,7 @@ test('late and deleted samples count at once, and after the refresh', async () =
   await expectExact(queries);
   for (const table of ['hot', 'long']) await sql(`DELETE FROM life.${table} WHERE pod = 'x'`);
   await expectExact(queries);
-  await life.advance('2d');
+  await clocked.advance('2d');
   expect(await sql(`SELECT "$max" FROM life.coarse WHERE fresh = 'label' OR pod = 'x'`)).toBe(
     '99.0',
   );
@@ -166,10 +166,10 @@ test('the views answer when the samples have expired', async () => {
   expect(await sql('SHOW CREATE MATERIALIZED VIEW life.fine')).toContain(
     'AS DOWNSAMPLE life.long EVERY 1m',
   );
-  await life.advance('15d');
+  await clocked.advance('15d');
   expect(await sql('SHOW OBJECTS FROM life.long')).toBe('');
   await expectExact(ranges(60));
-  await life.advance('20d');
+  await clocked.advance('20d');
   await expectExact(ranges(300));
   const short = await client('long').ask({
     ...range('rate(steady:total[30s])', 45, 40),

@@ -16,8 +16,8 @@ import {
 import { beforeAll, beforeEach, expect, test } from 'vitest';
 import { scheduleStart } from '../../console/manage/schedule-start.ts';
 import { fitWindow } from '../../console/manage/schedule-window.ts';
+import { resetClockedServer } from '../support/clocked-server.ts';
 import { codeBlockWith } from '../support/guide-blocks.ts';
-import { resetLife } from '../support/life.ts';
 import { rowsOf } from '../support/rows.ts';
 import type { Tessera } from '../support/tessera.ts';
 
@@ -45,7 +45,7 @@ let nowMs = 0;
 let points: Point[] = [];
 
 beforeAll(async () => {
-  ({ server } = await resetLife());
+  ({ server } = await resetClockedServer());
 });
 
 beforeEach(async () => {

@@ -1,20 +1,20 @@
 /** Queries, mutations, materialized views and storage agree on which rows have expired. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { type Life, startLife } from '../support/life.ts';
+import { type ClockedServer, startClockedServer } from '../support/clocked-server.ts';
 import { runCommand } from '../support/tessera.ts';
 
-let life: Life;
+let clocked: ClockedServer;
 beforeAll(async () => {
-  life = await startLife({ tileRows: 10_000 });
+  clocked = await startClockedServer({ tileRows: 10_000 });
 });
-afterAll(() => life?.server.dispose());
+afterAll(() => clocked?.server.dispose());
 
-const one = async (sql: string) => (await life.rows(sql))[0]?.[0];
+const one = async (sql: string) => (await clocked.rows(sql))[0]?.[0];
 const keep = (table: string, period: string) =>
   one(`ALTER TABLE life.${table} SET PROPERTIES retention = ${period}`);
 const stateOf = (view: string, column: string) =>
   one(`SELECT ${column} FROM system.metadata.materialized_views WHERE name = '${view}'`);
-const doctor = async () => (await runCommand(['doctor', '--data', life.server.dataDir])).stdout;
+const doctor = async () => (await runCommand(['doctor', '--data', clocked.server.dataDir])).stdout;
 const fill = (table: string, fromDay: number, toDay: number) =>
   one(
     `INSERT INTO life.${table} SELECT ago(n * 1d), 'a', 1 FROM UNNEST(sequence(${fromDay}, ${toDay})) AS days (n)`,
@@ -31,7 +31,7 @@ async function create(table: string, retention: string, total?: string): Promise
 }
 
 async function pass(time: string): Promise<void> {
-  for (const by of [time, '11m', '11m']) await life.advance(by);
+  for (const by of [time, '11m', '11m']) await clocked.advance(by);
 }
 
 test('a backfill in one object loses its expired rows long before its newest ones', async () => {
@@ -98,7 +98,7 @@ test('a new view has the bins that lost no rows, and reports a backfill into the
       SELECT bin(time, 1h) AS time, sum(v) AS v FROM life.sparse GROUP BY 1`);
   const write = (hours: number, host: string) =>
     one(`INSERT INTO life.sparse VALUES (from_milliseconds(${startMs}) - ${hours}h, '${host}', 1)`);
-  const startMs = await life.now();
+  const startMs = await clocked.now();
   await create('sparse', '2d');
   for (const hours of [0, 20]) await write(hours, 'a');
   await pass('10d');
@@ -121,12 +121,12 @@ test('a backfill into a final bin is reported until the view has been corrected'
   await one("INSERT INTO life.late SELECT time, 'b', 5 FROM life.late_days");
   await pass('1h');
   expect(await stateOf('late_days', 'warning')).toMatch(/^Bins from .* ignore rows/);
-  expect(await life.metric('tessera_views_incomplete')).toBe(1);
+  expect(await clocked.metric('tessera_views_incomplete')).toBe(1);
   await expect.poll(doctor, { timeout: 60_000 }).toContain('runbooks.md#view-incomplete');
   const final = `time < '${await stateOf('late_days', 'final_before')}'`;
   await one(`UPDATE life.late_days SET total = total + 5 WHERE ${final}`);
   expect(await stateOf('late_days', 'warning')).toBeNull();
-  expect(await life.metric('tessera_views_incomplete')).toBe(0);
+  expect(await clocked.metric('tessera_views_incomplete')).toBe(0);
 });
 
 test('a new view reports that its current bin has lost rows, as does a view of it', async () => {
@@ -134,7 +134,7 @@ test('a new view reports that its current bin has lost rows, as does a view of i
     one(`CREATE MATERIALIZED VIEW life.${view} AS
       SELECT bin(time, 30d) AS time, sum(v) AS v FROM life.${source} GROUP BY 1`);
   const binMs = 30 * 86_400_000;
-  await pass(`${Math.ceil((binMs - ((await life.now()) % binMs)) / 1000)}s`);
+  await pass(`${Math.ceil((binMs - ((await clocked.now()) % binMs)) / 1000)}s`);
   await create('brief', '2d');
   await fill('brief', 0, 0);
   await pass('10d');
@@ -142,12 +142,12 @@ test('a new view reports that its current bin has lost rows, as does a view of i
   await sum('brief_stacked', 'brief_months');
   for (const view of ['brief_months', 'brief_stacked'])
     expect(await stateOf(view, 'warning')).toMatch(/^Bins from .* may lack rows/);
-  expect(await life.metric('tessera_views_incomplete')).toBe(2);
+  expect(await clocked.metric('tessera_views_incomplete')).toBe(2);
   await create('whole', '2d');
   await sum('whole_months', 'whole');
   expect(await stateOf('whole_months', 'warning')).toBeNull();
   await pass('20d');
-  expect(await life.metric('tessera_views_incomplete')).toBe(0);
+  expect(await clocked.metric('tessera_views_incomplete')).toBe(0);
 });
 
 test('a view with a longer retention gets back the bins that its source has', async () => {
@@ -155,7 +155,7 @@ test('a view with a longer retention gets back the bins that its source has', as
   await keep('short_days', '2d');
   await fill('short', 0, 29);
   await pass('10d');
-  const tiles = await life.rows('SHOW TILES FROM life.short_days');
+  const tiles = await clocked.rows('SHOW TILES FROM life.short_days');
   expect(tiles.filter((tile) => tile[10] !== '0')).toEqual([]);
   await keep('short_days', '100d');
   expect(await one('SELECT sum(total) FROM life.short_days')).toBe('30');
@@ -168,7 +168,7 @@ test('a bin that fails is reported, holds up no other, and can be repaired', asy
   await pass('20d');
   expect(await stateOf('bad_days', 'stale_bins')).toBe('1');
   expect(await stateOf('bad_days', 'refresh_error')).toMatch(/failed: Division by zero/);
-  expect(await life.metric('tessera_views_failing')).toBe(1);
+  expect(await clocked.metric('tessera_views_failing')).toBe(1);
   await expect.poll(doctor, { timeout: 60_000 }).toContain('runbooks.md#view-failing');
   await one('DELETE FROM life.bad WHERE v = 0');
   await pass('1h');

@@ -5,6 +5,12 @@
 import { DeleteTableCommand } from '@aws-sdk/client-timestream-write';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import {
+  type ClockedServer,
+  point,
+  retention,
+  startClockedServer,
+} from '../support/clocked-server.ts';
+import {
   callCatalog,
   fileAccess,
   type LoadedTable,
@@ -13,7 +19,6 @@ import {
   rowCount,
 } from '../support/iceberg-client.ts';
 import { createTableUser, type TableUser } from '../support/iceberg-user.ts';
-import { type Life, point, retention, startLife } from '../support/life.ts';
 
 const HOUR_MS = 3_600_000;
 const PROPERTIES = {
@@ -21,25 +26,27 @@ const PROPERTIES = {
   MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true },
 };
 
-let life: Life;
+let clocked: ClockedServer;
 
 beforeAll(async () => {
-  life = await startLife({ args: ['--keep-deleted', '0', '--iceberg-snapshot-ttl', '3600'] });
+  clocked = await startClockedServer({
+    args: ['--keep-deleted', '0', '--iceberg-snapshot-ttl', '3600'],
+  });
 });
-afterAll(() => life.server.dispose());
+afterAll(() => clocked.server.dispose());
 
-const load = (table: string) => loadTable(life.server, `life.${table}`);
+const load = (table: string) => loadTable(clocked.server, `life.${table}`);
 
 async function createTable(table: string): Promise<void> {
-  await life.createTable(table, PROPERTIES);
+  await clocked.createTable(table, PROPERTIES);
   await writeDays(table);
 }
 
 /** The rows of hosts `a`, `b` and `c` are 1, 2 and 3 days old. */
 async function writeDays(table: string): Promise<void> {
-  const now = await life.now();
+  const now = await clocked.now();
   const records = ['a', 'b', 'c'].map((host, at) => point(host, now - (at + 1) * 24 * HOUR_MS, at));
-  await life.write(table, records);
+  await clocked.write(table, records);
 }
 
 function columnsOf({ metadata }: LoadedTable, id = metadata['current-schema-id']): string {
@@ -60,7 +67,7 @@ describe('the metadata location', () => {
     await createTable(table);
     const before = await load(table);
     expect((await load(table))['metadata-location']).toBe(before['metadata-location']);
-    await life.rows(sql.replace('$', `life.${table}`));
+    await clocked.rows(sql.replace('$', `life.${table}`));
     const after = await load(table);
     expect(after['metadata-location']).not.toBe(before['metadata-location']);
     expect([after.metadata.snapshots.length, rowCount(after)]).toEqual([2, rows]);
@@ -74,32 +81,32 @@ describe('the metadata location', () => {
   test('changes when a shorter retention period expires rows', async () => {
     await createTable('expired');
     expect(rowCount(await load('expired'))).toBe(3);
-    await life.updateTable('expired', retention(1, 1));
+    await clocked.updateTable('expired', retention(1, 1));
     expect(rowCount(await load('expired'))).toBe(1);
   });
 
   test('changes for a period of the table as well', async () => {
     await createTable('periods');
-    const day = new Date((await life.now()) - 24 * HOUR_MS).toISOString().slice(0, 10);
+    const day = new Date((await clocked.now()) - 24 * HOUR_MS).toISOString().slice(0, 10);
     expect(rowCount(await load(`periods~${day}`))).toBe(1);
-    await life.rows("DELETE FROM life.periods WHERE host = 'a'");
+    await clocked.rows("DELETE FROM life.periods WHERE host = 'a'");
     expect(rowCount(await load(`periods~${day}`))).toBe(0);
   });
 
   test('changes when the table is renamed, and comments are part of the metadata', async () => {
     await createTable('before');
     const before = await load('before');
-    await life.rows('ALTER TABLE life.before RENAME TO later');
+    await clocked.rows('ALTER TABLE life.before RENAME TO later');
     expect((await load('later'))['metadata-location']).not.toBe(before['metadata-location']);
-    await life.rows("COMMENT ON TABLE life.later IS 'Hall 3.'");
-    await life.rows("COMMENT ON COLUMN life.later.host IS 'The machine.'");
+    await clocked.rows("COMMENT ON TABLE life.later IS 'Hall 3.'");
+    await clocked.rows("COMMENT ON COLUMN life.later.host IS 'The machine.'");
     const { metadata } = await load('later');
     expect(metadata.properties['comment']).toBe('Hall 3.');
     expect(metadata.schemas.at(-1)?.fields[0]).toMatchObject({ name: 'host', doc: 'The machine.' });
   });
 
   test('changes when a mutation is undone, on a server that keeps deleted rows', async () => {
-    const own = await startLife({ args: ['--iceberg-snapshot-ttl', '3600'] });
+    const own = await startClockedServer({ args: ['--iceberg-snapshot-ttl', '3600'] });
     onTestFinished(() => own.server.dispose());
     const rowsAfter = async (sql: string) => {
       await own.rows(sql);
@@ -119,44 +126,46 @@ describe('the metadata location', () => {
 
   test('changes when a materialized view is refreshed', async () => {
     await createTable('source');
-    await life.rows(`CREATE MATERIALIZED VIEW life.hourly AS
+    await clocked.rows(`CREATE MATERIALIZED VIEW life.hourly AS
       SELECT bin(time, 1h) AS hour, host, count(*) AS n FROM life.source GROUP BY 1, 2`);
-    await life.advance('11m');
+    await clocked.advance('11m');
     expect(rowCount(await load('hourly'))).toBe(3);
-    await life.rows("DELETE FROM life.source WHERE host = 'a'");
-    await life.advance('11m');
+    await clocked.rows("DELETE FROM life.source WHERE host = 'a'");
+    await clocked.advance('11m');
     expect(rowCount(await load('hourly'))).toBe(2);
   });
 
   test('of a view has the bins that are not stored, in place of their outdated rows', async () => {
     await createTable('busy');
-    await life.rows(`CREATE MATERIALIZED VIEW life.hours AS
+    await clocked.rows(`CREATE MATERIALIZED VIEW life.hours AS
       SELECT bin(time, 1h) AS hour, host, count(*) AS n FROM life.busy GROUP BY 1, 2`);
-    await life.rows(`CREATE MATERIALIZED VIEW life.days AS
+    await clocked.rows(`CREATE MATERIALIZED VIEW life.days AS
       SELECT bin(hour, 1d) AS day, host, sum(n) AS n FROM life.hours GROUP BY 1, 2`);
-    await life.advance('11m');
-    const now = await life.now();
+    await clocked.advance('11m');
+    const now = await clocked.now();
     const old = now - 24 * HOUR_MS - 11 * 60_000;
-    await life.write('busy', [point('new', now, 1), point('late', old, 1)]);
+    await clocked.write('busy', [point('new', now, 1), point('late', old, 1)]);
     const counts = async () => [rowCount(await load('hours')), rowCount(await load('days'))];
     expect(await counts()).toEqual([5, 5]);
     const day = new Date(old).toISOString().slice(0, 10);
     expect(rowCount(await load(`hours~${day}`))).toBe(2);
-    await life.rows("DELETE FROM life.busy WHERE host IN ('new', 'a')");
+    await clocked.rows("DELETE FROM life.busy WHERE host IN ('new', 'a')");
     expect(await counts()).toEqual([3, 3]);
   });
 });
 
 describe('the credentials for the files of a table', () => {
   const refusalsOf = ({ accessKeyId }: TableUser) =>
-    life.server
+    clocked.server
       .log()
       .split('\n')
       .filter((line) => line.includes('"trail":"refusal"') && line.includes(`"${accessKeyId}"`))
       .map((line) => JSON.parse(line));
-  const rename = () => life.rows('ALTER TABLE life.moved RENAME TO elsewhere');
+  const rename = () => clocked.rows('ALTER TABLE life.moved RENAME TO elsewhere');
   const drop = () =>
-    life.server.write.send(new DeleteTableCommand({ DatabaseName: 'life', TableName: 'dropped' }));
+    clocked.server.write.send(
+      new DeleteTableCommand({ DatabaseName: 'life', TableName: 'dropped' }),
+    );
 
   test.each<[string, (user: TableUser) => Promise<unknown>, string]>([
     ['key_disabled', (user) => user.disableKey(), 'InvalidAccessKeyId'],
@@ -166,8 +175,8 @@ describe('the credentials for the files of a table', () => {
     ['dropped', drop, 'AccessDenied'],
   ])('are denied and logged at once: %s', async (table, revoke, error) => {
     await createTable(table);
-    const user = await createTableUser(life.server, `life.${table}`);
-    const loaded = await loadTable({ ...user, url: life.server.url }, `life.${table}`);
+    const user = await createTableUser(clocked.server, `life.${table}`);
+    const loaded = await loadTable({ ...user, url: clocked.server.url }, `life.${table}`);
     expect(await fileAccess(loaded)).toBe('allowed');
     await revoke(user);
     expect(await fileAccess(loaded)).toBe(error);
@@ -175,8 +184,8 @@ describe('the credentials for the files of a table', () => {
   });
 
   test('are not issued without permission, which is logged', async () => {
-    const user = await createTableUser(life.server, 'life.own');
-    const engine = { ...user, url: life.server.url };
+    const user = await createTableUser(clocked.server, 'life.own');
+    const engine = { ...user, url: clocked.server.url };
     for (const path of ['other', 'other/credentials']) {
       expect((await callCatalog(engine, `namespaces/life/tables/${path}`)).status).toBe(403);
     }

@@ -5,15 +5,15 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { type Life, retention, startLife } from '../support/life.ts';
+import { type ClockedServer, retention, startClockedServer } from '../support/clocked-server.ts';
 import { zipOf } from '../support/packed-files.ts';
 import { runCommand } from '../support/tessera.ts';
 
-let life: Life;
+let clocked: ClockedServer;
 beforeAll(async () => {
-  life = await startLife({});
+  clocked = await startClockedServer({});
 });
-afterAll(() => life?.server.dispose());
+afterAll(() => clocked?.server.dispose());
 
 interface Advice {
   /** The text of `a.csv`, or of several files. */
@@ -100,7 +100,7 @@ let tables = 0;
 const newTable = () => `life.table_${++tables}`;
 
 function saved(files: Advice['files']): string {
-  const directory = join(life.server.dataDir, `files-${++tables}`);
+  const directory = join(clocked.server.dataDir, `files-${++tables}`);
   mkdirSync(directory);
   const all = typeof files === 'string' || Buffer.isBuffer(files) ? { 'a.csv': files } : files;
   for (const [name, text] of Object.entries(all)) writeFileSync(join(directory, name), text);
@@ -109,7 +109,7 @@ function saved(files: Advice['files']): string {
 
 function run(path: string, table: string, flags: readonly string[], creates = true) {
   const own = ['--progress', `${path}.progress`, '--rejected', `${path}.rejected`];
-  const target = ['--data', life.server.dataDir, '--table', table];
+  const target = ['--data', clocked.server.dataDir, '--table', table];
   return runCommand([
     'import',
     path,
@@ -123,12 +123,12 @@ function run(path: string, table: string, flags: readonly string[], creates = tr
 /** Runs the `--undo` command that an import has printed. */
 async function undo(output: string): Promise<void> {
   const command = /To undo: tessera (.*)/.exec(output)?.[1];
-  const { code } = await runCommand([...wordsOf(command), '--data', life.server.dataDir]);
+  const { code } = await runCommand([...wordsOf(command), '--data', clocked.server.dataDir]);
   expect(code).toBe(0);
 }
 
 async function answer(query: string, table: string): Promise<string> {
-  return (await life.rows(query.replace('$', table))).join(';');
+  return (await clocked.rows(query.replace('$', table))).join(';');
 }
 
 test.each(Object.entries(ADVICE))('%s', async (_, advice) => {
@@ -161,7 +161,7 @@ test('one table of an archive', async () => {
   writeFileSync(archive, zipOf({ 'a.csv': `time,v\n${T1},2\n`, 'b.csv': `time,w\n${T1},3\n` }));
   const { stderr } = await run(archive, table, []);
   const named = /Name one, as in (\S+\.csv)/.exec(stderr)![1]!;
-  const flags = ['--data', life.server.dataDir, '--table', table, '--create'];
+  const flags = ['--data', clocked.server.dataDir, '--table', table, '--create'];
   const own = ['--progress', `${archive}.progress`, '--rejected', `${archive}.rejected`];
   expect(await runCommand(['import', named, ...flags, ...own])).toMatchObject({ code: 0 });
   expect(await answer('SELECT v FROM $', table)).toBe('2');
@@ -186,7 +186,7 @@ test('the statement that makes a table append-only', async () => {
   const [table, path] = [newTable(), saved(`time,v\n${T1},2\n`)];
   await run(saved(`time,v\n${T1},1\n`), table, []);
   const { stderr } = await run(path, table, ['--append-only']);
-  await life.rows(/run (ALTER TABLE .*)/.exec(stderr)![1]!);
+  await clocked.rows(/run (ALTER TABLE .*)/.exec(stderr)![1]!);
   expect((await run(path, table, ['--append-only'])).code).toBe(0);
   expect(await answer('SELECT sum(v) FROM $', table)).toBe('3');
 });
@@ -196,19 +196,19 @@ test('the statement that frees the type of a column', async () => {
   await run(saved(`time,v\n${T1},1\n`), table, []);
   const flags = ['--measures', 'v:varchar'];
   const { stderr } = await run(path, table, flags);
-  await life.rows(/^ {2}(ALTER TABLE .*)/m.exec(stderr)![1]!);
+  await clocked.rows(/^ {2}(ALTER TABLE .*)/m.exec(stderr)![1]!);
   expect((await run(path, table, flags)).code).toBe(0);
   expect(await answer('SELECT max(v) FROM $', table)).toBe('high');
 });
 
 test('the setting that lets a table take old rows', async () => {
-  await life.createTable('recent', retention(1, 3650));
+  await clocked.createTable('recent', retention(1, 3650));
   const path = saved(`time,v\n${T1},1\n`);
   expect((await run(path, 'life.recent', [])).stderr).toContain(
     '--magnetic-store-write-properties EnableMagneticStoreWrites=true',
   );
   const MagneticStoreWriteProperties = { EnableMagneticStoreWrites: true };
-  await life.updateTable('recent', { MagneticStoreWriteProperties });
+  await clocked.updateTable('recent', { MagneticStoreWriteProperties });
   expect((await run(path, 'life.recent', [])).code).toBe(0);
 });
 

@@ -2,21 +2,21 @@
 import { createHash } from 'node:crypto';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { callOperation } from '../../src/cli/call-operation.ts';
-import { type Life, retention, startLife } from '../support/life.ts';
+import { type ClockedServer, retention, startClockedServer } from '../support/clocked-server.ts';
 
 const LABELS = Array.from({ length: 30 }, (_, at) => `l${at}`);
-let life: Life;
+let clocked: ClockedServer;
 
 beforeAll(async () => {
-  life = await startLife({ tileRows: 50 });
+  clocked = await startClockedServer({ tileRows: 50 });
 });
-afterAll(() => life?.server.dispose());
+afterAll(() => clocked?.server.dispose());
 
 const digest = (text: string) => createHash('sha256').update(text).digest('hex');
 
 /** Loads rows whose labels are long and differ. Each row is an offset in time and a series. */
 async function load(table: string, version: number, rows: readonly (readonly [number, number])[]) {
-  const now = await life.now();
+  const now = await clocked.now();
   const csv = rows
     .map(([ms, series]) => `${now - ms},${LABELS.map((l) => digest(l + series))},${version}\n`)
     .join('');
@@ -38,27 +38,29 @@ async function load(table: string, version: number, rows: readonly (readonly [nu
     LoadId: `${table}${version}`,
   };
   const body = Buffer.from(`${JSON.stringify(header)}\n${csv}`);
-  const response = await callOperation(life.server.write, 'LoadRows', body);
+  const response = await callOperation(clocked.server.write, 'LoadRows', body);
   expect(response).toMatchObject({ Outcomes: [{ Stored: rows.length }] });
 }
 
 test('a tile is sealed after many loads have replaced the same wide rows', async () => {
-  await life.createTable('pods');
+  await clocked.createTable('pods');
   const rows = Array.from({ length: 16 }, (_, series) => [0, series] as const);
   for (let version = 1; version <= 100; version++) await load('pods', version, rows);
-  const [[deleted] = []] = await life.rows(`DELETE FROM life.pods WHERE l0 = '${digest('l00')}'`);
+  const [[deleted] = []] = await clocked.rows(
+    `DELETE FROM life.pods WHERE l0 = '${digest('l00')}'`,
+  );
   expect(deleted).toBe('1');
-  expect(await life.rows('SELECT count(*), min(v) FROM life.pods')).toEqual([['15', '100']]);
-  expect(life.server.log()).not.toContain('tile work failed');
+  expect(await clocked.rows('SELECT count(*), min(v) FROM life.pods')).toEqual([['15', '100']]);
+  expect(clocked.server.log()).not.toContain('tile work failed');
 });
 
 test('a generation is sealed although its objects have many values to list', async () => {
-  await life.createTable('wide', retention(1, 30));
+  await clocked.createTable('wide', retention(1, 30));
   const rows = Array.from({ length: 2400 }, (_, at) => [at, at % 16] as const);
   await load('wide', 1, rows);
-  await life.advance('3h');
-  expect(life.server.log()).not.toContain('tile work failed');
-  expect(await life.metric('tessera_memory_rows')).toBe(0);
+  await clocked.advance('3h');
+  expect(clocked.server.log()).not.toContain('tile work failed');
+  expect(await clocked.metric('tessera_memory_rows')).toBe(0);
   const sql = `SELECT count(*) FROM life.wide WHERE l29 = '${digest('l293')}'`;
-  expect(await life.rows(sql)).toEqual([['150']]);
+  expect(await clocked.rows(sql)).toEqual([['150']]);
 });

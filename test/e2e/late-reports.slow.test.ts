@@ -11,13 +11,18 @@ import {
   DescribeBatchLoadTaskCommand,
 } from '@aws-sdk/client-timestream-write';
 import { afterEach, expect, test } from 'vitest';
-import { type Life, point, retention, startLife } from '../support/life.ts';
+import {
+  type ClockedServer,
+  point,
+  retention,
+  startClockedServer,
+} from '../support/clocked-server.ts';
 
 const HOUR = 3_600_000;
-let life: Life | undefined;
+let clocked: ClockedServer | undefined;
 afterEach(async () => {
-  await life?.server.dispose();
-  life = undefined;
+  await clocked?.server.dispose();
+  clocked = undefined;
 });
 
 const LOWER = (version: number, existing: number) =>
@@ -28,16 +33,16 @@ const SAME =
   'A higher record version must be specified in order to update the measure value. ' +
   'Specifying record version is supported by the latest SDKs.';
 
-async function startWith(location: object | undefined): Promise<Life> {
-  life = await startLife({});
-  await life.createTable('late', {
+async function startWith(location: object | undefined): Promise<ClockedServer> {
+  clocked = await startClockedServer({});
+  await clocked.createTable('late', {
     ...retention(1, 30),
     MagneticStoreWriteProperties: {
       EnableMagneticStoreWrites: true,
       ...(location && { MagneticStoreRejectedDataLocation: { S3Configuration: location } }),
     },
   });
-  return life;
+  return clocked;
 }
 
 interface Report {
@@ -48,7 +53,7 @@ interface Report {
 }
 
 /** The reason, value and time in ms of all records in reports that are not among `before`. */
-async function reported(of: Life, before: readonly string[]) {
+async function reported(of: ClockedServer, before: readonly string[]) {
   const keys = (await of.bucketFiles('lost-rows')).filter((key) => !before.includes(key));
   const records: [reason: string, value: string, timeMs: number][] = [];
   for (const key of keys) {
@@ -140,7 +145,7 @@ test('are reported to a batch load, including those that lose to sealed rows', a
 });
 
 /** Loads lines of host, time and value. */
-async function load({ server, advance }: Life, lines: readonly string[]) {
+async function load({ server, advance }: ClockedServer, lines: readonly string[]) {
   const directory = join(server.dataDir, 'buckets', 'files');
   await mkdir(directory, { recursive: true });
   await writeFile(join(directory, 'late.csv'), `host,time,load\n${lines.join('\n')}\n`);

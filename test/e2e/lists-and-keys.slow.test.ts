@@ -2,20 +2,20 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { type Life, startLife } from '../support/life.ts';
+import { type ClockedServer, startClockedServer } from '../support/clocked-server.ts';
 import { runCommand } from '../support/tessera.ts';
 
-let life: Life;
+let clocked: ClockedServer;
 beforeAll(async () => {
-  life = await startLife({});
+  clocked = await startClockedServer({});
   await run('CREATE SCHEMA brief WITH (retention = 2d)');
 });
-afterAll(() => life?.server.dispose());
+afterAll(() => clocked?.server.dispose());
 
-const run = async (sql: string) => (await life.rows(sql)).join(' ');
+const run = async (sql: string) => (await clocked.rows(sql)).join(' ');
 
 function imported(table: string, text: string, ...flags: readonly string[]) {
-  const { dataDir } = life.server;
+  const { dataDir } = clocked.server;
   const path = join(dataDir, 'rows.csv');
   writeFileSync(path, text);
   const files = ['--progress', `${path}.progress`, '--rejected', `${path}.rejected`];
@@ -61,7 +61,7 @@ describe('a key column is converted like any other', () => {
 });
 
 describe('a guessed time column', () => {
-  const today = async () => new Date(await life.now()).toISOString().slice(0, 10);
+  const today = async () => new Date(await clocked.now()).toISOString().slice(0, 10);
 
   test('is reported, and its rows outlive the retention of the database', async () => {
     const day = await today();
@@ -82,7 +82,7 @@ describe('a guessed time column', () => {
     expect(await run(`CREATE TABLE brief.named AS ${select.replace('installed', 'ts')}`)).toBe('1');
     await imported('brief.flagged', `id,installed,kw\na,${day},1\n`, '--time', 'installed');
 
-    for (const step of ['1d', '9d', '1h']) await life.advance(step);
+    for (const step of ['1d', '9d', '1h']) await clocked.advance(step);
     const counts = async (tables: string) => {
       const each = tables.split(' ').map((name) => `(SELECT count(*) FROM brief.${name})`);
       return await run(`SELECT ${each}`);

@@ -2,7 +2,13 @@
 import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { createDatabase, type Life, point, retention, startLife } from '../support/life.ts';
+import {
+  type ClockedServer,
+  createDatabase,
+  point,
+  retention,
+  startClockedServer,
+} from '../support/clocked-server.ts';
 import { makeDataDir, runCommand } from '../support/tessera.ts';
 
 const HOUR_MS = 3_600_000;
@@ -11,19 +17,19 @@ const HOSTS = ['a', 'b', 'c', 'd'];
 const TOTALS = 'SELECT count(*), sum(measure_value::bigint) FROM life.old';
 
 let root: string;
-let life: Life;
+let clocked: ClockedServer;
 let startMs: number;
 /** The value of each row, by its host and time. */
 const model = new Map<string, number>();
 
-function start(residentTiles = 0): Promise<Life> {
+function start(residentTiles = 0): Promise<ClockedServer> {
   const flags = ['--backup', `${root}/backup`, '--query-workers', '1', '--auth', 'none'];
   const args = [...flags, '--resident-tiles', String(residentTiles)];
-  return startLife({ tileRows: 100, dataDir: `${root}/data`, args });
+  return startClockedServer({ tileRows: 100, dataDir: `${root}/data`, args });
 }
 
 async function write(rows: readonly (readonly [string, number, number])[], version = 1) {
-  await life.write(
+  await clocked.write(
     'old',
     rows.map(([host, timeMs, value]) => point(host, timeMs, value, version)),
   );
@@ -38,43 +44,43 @@ function totals(isIncluded: (host: string, timeMs: number) => boolean = () => tr
   return [[values.length, values.reduce((sum, value) => sum + value, 0)].map(String)];
 }
 
-async function rows(sql: string, on = life) {
+async function rows(sql: string, on = clocked) {
   return (await on.rows(sql)).map((row) => row.map((value) => value && String(value)));
 }
 
-const offloaded = () => life.metric('tessera_magnetic_offloaded_tiles');
+const offloaded = () => clocked.metric('tessera_magnetic_offloaded_tiles');
 const at = (timeMs: number) => `from_milliseconds(${timeMs})`;
 
 async function restart(): Promise<void> {
-  const nowMs = await life.now();
-  expect(await life.server.stop()).toBe(0);
-  life = await start();
-  await life.advance(`${Math.max(1, Math.ceil((nowMs - (await life.now())) / 1000))}s`);
+  const nowMs = await clocked.now();
+  expect(await clocked.server.stop()).toBe(0);
+  clocked = await start();
+  await clocked.advance(`${Math.max(1, Math.ceil((nowMs - (await clocked.now())) / 1000))}s`);
 }
 
 beforeAll(async () => {
   root = await makeDataDir();
-  life = await start(1000);
-  await createDatabase(life.server);
+  clocked = await start(1000);
+  await createDatabase(clocked.server);
   const late = { MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true } };
-  await life.createTable('old', { ...retention(1, 30), ...late });
-  startMs = (await life.now()) - (DAYS + 1) * 24 * HOUR_MS;
+  await clocked.createTable('old', { ...retention(1, 30), ...late });
+  startMs = (await clocked.now()) - (DAYS + 1) * 24 * HOUR_MS;
   for (let day = 0; day < DAYS; day++) {
     const hours = Array.from({ length: 24 }, (_, hour) => day * 24 + hour);
     await write(
       hours.flatMap((hour) => HOSTS.map((host) => [host, startMs + hour * HOUR_MS, hour] as const)),
     );
-    await life.advance('11m');
+    await clocked.advance('11m');
   }
 });
 
 afterAll(async () => {
-  await life?.server.kill();
+  await clocked?.server.kill();
   await rm(root, { recursive: true, force: true });
 });
 
 test('an index stays in the released format until it exceeds its budget', async () => {
-  const newestSnapshot = async () => (await life.objects('metadata/')).at(-1);
+  const newestSnapshot = async () => (await clocked.objects('metadata/')).at(-1);
   expect(await offloaded()).toBe(0);
   await restart();
   expect(await newestSnapshot()).toMatch(/-v9\.json$/);
@@ -84,14 +90,14 @@ test('an index stays in the released format until it exceeds its budget', async 
 });
 
 test('queries see offloaded tiles, and read only the manifests that they need', async () => {
-  await write([['a', await life.now(), 1]]);
-  const reads = () => life.metric('tessera_magnetic_manifests_read_total');
+  await write([['a', await clocked.now(), 1]]);
+  const reads = () => clocked.metric('tessera_magnetic_manifests_read_total');
   const before = await reads();
   expect(await rows('SELECT count(*) FROM life.old WHERE time > ago(1h)')).toEqual([['1']]);
   expect(await reads()).toBe(before);
   expect(await rows(TOTALS)).toEqual(totals());
   expect(await reads()).toBe(before + 1);
-  const tiles = await life.rows('SHOW TILES FROM life.old');
+  const tiles = await clocked.rows('SHOW TILES FROM life.old');
   expect(tiles[0]?.[0]).toBeNull();
   expect(Number(tiles[0]?.[10])).toBe(DAYS * 24 * HOSTS.length);
 });
@@ -100,24 +106,24 @@ test('a late row replaces an offloaded one, and its tile is offloaded again', as
   await write([['b', startMs + 30 * HOUR_MS, 1000]], 2);
   expect(await offloaded()).toBe(0);
   expect(await rows(TOTALS)).toEqual(totals());
-  await life.advance('11m');
+  await clocked.advance('11m');
   expect(await offloaded()).toBeGreaterThanOrEqual(DAYS);
   expect(await rows(TOTALS)).toEqual(totals());
 });
 
 test('a mutation inlines a manifest only if it changes its rows', async () => {
   const before = await offloaded();
-  await life.rows('DELETE FROM life.old WHERE measure_value::bigint < 0');
+  await clocked.rows('DELETE FROM life.old WHERE measure_value::bigint < 0');
   // More tiles may have been offloaded in the background.
   expect(await offloaded()).toBeGreaterThanOrEqual(before);
   const condition = `host = 'c' AND time < ${at(startMs + 20 * HOUR_MS)}`;
-  await life.rows(`DELETE FROM life.old WHERE ${condition}`);
-  await life.advance('1m');
+  await clocked.rows(`DELETE FROM life.old WHERE ${condition}`);
+  await clocked.advance('1m');
   expect(await offloaded()).toBeGreaterThan(0);
   expect(await rows(TOTALS)).toEqual(
     totals((host, timeMs) => host !== 'c' || timeMs >= startMs + 20 * HOUR_MS),
   );
-  await life.rows(`UNDELETE FROM life.old WHERE ${condition}`);
+  await clocked.rows(`UNDELETE FROM life.old WHERE ${condition}`);
   expect(await rows(TOTALS)).toEqual(totals());
 });
 
@@ -129,18 +135,18 @@ test('a permanent delete leaves the value of a dimension in no manifest', async 
     const texts = await Promise.all(paths.map((path) => readFile(path, 'latin1').catch(() => '')));
     return paths.filter((_, index) => texts[index]!.includes(secret));
   };
-  await life.write('old', [point(secret, startMs + 50 * HOUR_MS, 1)]);
-  await life.advance('11m');
+  await clocked.write('old', [point(secret, startMs + 50 * HOUR_MS, 1)]);
+  await clocked.advance('11m');
   expect((await holders()).some((path) => path.includes('/objects/manifests/'))).toBe(true);
-  await life.rows(`DELETE FROM life.old WHERE host = '${secret}' PERMANENTLY`);
+  await clocked.rows(`DELETE FROM life.old WHERE host = '${secret}' PERMANENTLY`);
   await expect.poll(holders, { timeout: 60_000, interval: 250 }).toEqual([]);
-  await life.advance('11m');
+  await clocked.advance('11m');
   expect(await rows(TOTALS)).toEqual(totals());
 });
 
 test('backups, inspection and Iceberg include offloaded tiles', async () => {
   expect(await offloaded()).toBeGreaterThan(0);
-  const iceberg = await fetch(`${life.server.url}/v1/namespaces/life/tables/old`);
+  const iceberg = await fetch(`${clocked.server.url}/v1/namespaces/life/tables/old`);
   expect(await iceberg.text()).toContain(`"total-records":"${model.size}"`);
   const snapshot = await runCommand(['backup', 'create', `${root}/copy`, '--data', `${root}/data`]);
   expect(snapshot).toMatchObject({ code: 0 });
@@ -158,7 +164,7 @@ test('backups, inspection and Iceberg include offloaded tiles', async () => {
     `${root}/new`,
   ]);
   expect(restore.stdout).toContain('restored 2 tables');
-  const restored = await startLife({ dataDir: `${root}/new` });
+  const restored = await startClockedServer({ dataDir: `${root}/new` });
   try {
     expect(await restored.metric('tessera_magnetic_manifests')).toBeGreaterThan(0);
     expect(await rows(TOTALS, restored)).toEqual(totals());
@@ -173,44 +179,44 @@ test('backups, inspection and Iceberg include offloaded tiles', async () => {
 });
 
 test('a damaged manifest fails only the statements that need it, until it is restored', async () => {
-  const [key] = await life.objects('manifests/1/');
+  const [key] = await clocked.objects('manifests/1/');
   const path = `${root}/data/objects/${key}`;
   const whole = await readFile(path);
   await writeFile(path, Buffer.from(whole).fill(' ', 20, 21));
   await restart();
-  await expect(life.rows(TOTALS)).rejects.toThrow('Stored rows of life.old are damaged');
+  await expect(clocked.rows(TOTALS)).rejects.toThrow('Stored rows of life.old are damaged');
   await expect(write([['a', startMs, 5]], 2)).rejects.toThrow('damaged');
   expect(await rows('SELECT count(*) FROM life.old WHERE time > ago(1m)')).toEqual([['0']]);
-  expect(await life.metric('tessera_magnetic_objects_lost')).toBe(1);
+  expect(await clocked.metric('tessera_magnetic_objects_lost')).toBe(1);
   const inspected = await runCommand(['inspect', 'objects', `${root}/data`]);
   expect(inspected).toMatchObject({ code: 1, stderr: expect.stringContaining('1 damaged') });
   await writeFile(path, whole);
   expect(await rows(TOTALS)).toEqual(totals());
-  expect(await life.metric('tessera_magnetic_objects_lost')).toBe(0);
+  expect(await clocked.metric('tessera_magnetic_objects_lost')).toBe(0);
 });
 
 test('offloaded tiles expire', async () => {
-  const before = await life.objects('tiles/1/');
-  await life.updateTable('old', retention(1, 4));
-  await life.advance('1m');
-  const horizonMs = (await life.now()) - (4 * 24 + 1) * HOUR_MS;
+  const before = await clocked.objects('tiles/1/');
+  await clocked.updateTable('old', retention(1, 4));
+  await clocked.advance('1m');
+  const horizonMs = (await clocked.now()) - (4 * 24 + 1) * HOUR_MS;
   expect(await rows(TOTALS)).toEqual(totals((_, timeMs) => timeMs >= horizonMs));
   await expect
-    .poll(async () => (await life.objects('tiles/1/')).length)
+    .poll(async () => (await clocked.objects('tiles/1/')).length)
     .toBeLessThan(before.length - 1);
   expect(await offloaded()).toBeGreaterThan(0);
 });
 
 test('a lost manifest expires with its rows, and its table can then be erased from', async () => {
-  const lost = await life.objects('manifests/1/');
+  const lost = await clocked.objects('manifests/1/');
   expect(lost).not.toEqual([]);
-  await life.server.stop();
+  await clocked.server.stop();
   for (const key of lost) await rm(`${root}/data/objects/${key}`, { force: true });
-  life = await start();
-  await life.advance('30d');
-  await life.advance('30d');
-  await write([['last', await life.now(), 1]]);
-  await life.rows("DELETE FROM life.old WHERE host = 'last' PERMANENTLY");
-  await expect.poll(() => life.objects('tiles/1/'), { timeout: 60_000 }).toEqual([]);
+  clocked = await start();
+  await clocked.advance('30d');
+  await clocked.advance('30d');
+  await write([['last', await clocked.now(), 1]]);
+  await clocked.rows("DELETE FROM life.old WHERE host = 'last' PERMANENTLY");
+  await expect.poll(() => clocked.objects('tiles/1/'), { timeout: 60_000 }).toEqual([]);
   expect(await rows('SELECT count(*) FROM life.old')).toEqual([['0']]);
 });

@@ -1,15 +1,15 @@
 /** What a long-term store of metrics needs besides queries: limits, names, other tables, tenants. */
 import { beforeAll, expect, test } from 'vitest';
 import { matrixOf, nameOf, promqlClient } from '../promql/client.ts';
-import { type Life, resetLife } from '../support/life.ts';
+import { type ClockedServer, resetClockedServer } from '../support/clocked-server.ts';
 import type { SentSeries } from '../support/messages.ts';
 import { attributesOf, postOtlp } from '../support/otlp.ts';
 
-let life: Life;
+let clocked: ClockedServer;
 let nowMs: number;
 
-const client = (table: string) => promqlClient(life.server, `life/${table}`);
-const sql = async (text: string) => (await life.rows(text)).join(' ');
+const client = (table: string) => promqlClient(clocked.server, `life/${table}`);
+const sql = async (text: string) => (await clocked.rows(text)).join(' ');
 const sample = (
   labels: SentSeries['labels'],
   value: number | 'stale' = 1,
@@ -24,8 +24,8 @@ async function ask(table: string, query: string, more = {}): Promise<string> {
 }
 
 beforeAll(async () => {
-  life = await resetLife();
-  nowMs = await life.now();
+  clocked = await resetClockedServer();
+  nowMs = await clocked.now();
 });
 
 test('series are counted by metric, job and label, and listed by time', async () => {
@@ -113,7 +113,7 @@ test('the name of an OTLP series does not depend on other senders', async () => 
       const resource = { attributes: attributesOf({ 'service.name': service }) };
       const scopeMetrics = [{ metrics: [{ name, unit: '1', ...data }] }];
       await postOtlp(
-        life.server,
+        clocked.server,
         { resourceMetrics: [{ resource, scopeMetrics }] },
         { 'x-tessera-db': 'life/otlp' },
       );
@@ -155,7 +155,7 @@ test('what separates tenants is honoured or refused, and large results are compr
     many(90, (at) => ({ __name__: 'up', team: `${at}`, long: 'v'.repeat(11_000) })),
   );
   expect(await ask('shared', 'count(up)', { extra_label: 'team=7' })).toBe('{} 1');
-  const { url, accessKeyId, secretAccessKey } = life.server;
+  const { url, accessKeyId, secretAccessKey } = clocked.server;
   const send = (path: string, tenant: string) =>
     fetch(`${url}/prometheus/life/shared/api/v1/${path}`, {
       method: 'POST',
@@ -185,7 +185,7 @@ test('limits on series reject only the offender, until its series fall silent', 
   );
   await write([...many(5, bad), sample({ __name__: 'y', job: 'good' })]);
   expect(await sql('SHOW MEASURES FROM life.limited')).not.toContain('user_8');
-  await life.advance('1d');
+  await clocked.advance('1d');
   expect(await ask('limited', '1 / zero')).toBe('{} +Inf {job=good} -Inf');
   expect(await ask('shared', 'count(up{long=~"v+"})')).toBe('{} 90');
   await write([sample(bad(8), 1, -86_400_000)]);

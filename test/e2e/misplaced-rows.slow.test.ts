@@ -11,7 +11,7 @@ import { METADATA_LOG } from '../../src/server/data-directory.ts';
 import { directoryStorage } from '../../src/server/storage.ts';
 import { openMetadata } from '../../src/substrate/metadata/api.ts';
 import { tileObjectToJson } from '../../src/tiles/api.ts';
-import { point, startLife } from '../support/life.ts';
+import { point, startClockedServer } from '../support/clocked-server.ts';
 
 const nanos = (ms: number) => (BigInt(ms) * 1_000_000n) as Nanos;
 
@@ -69,27 +69,27 @@ async function damage(dataDir: string, cutMs: number): Promise<void> {
 }
 
 test('a server skips the invalid seal, and moves the rows to their tiles', async () => {
-  let life = await startLife({});
-  onTestFinished(() => life.server.dispose());
-  await life.createTable('hosts');
-  const cutMs = (await life.now()) - 60_000;
+  let clocked = await startClockedServer({});
+  onTestFinished(() => clocked.server.dispose());
+  await clocked.createTable('hosts');
+  const cutMs = (await clocked.now()) - 60_000;
   const rows = Array.from({ length: 60 }, (_, at) => point(`h${at % 7}`, cutMs - 30 + at, at));
-  await life.write('hosts', rows);
-  await life.server.stop();
-  await damage(life.server.dataDir, cutMs);
+  await clocked.write('hosts', rows);
+  await clocked.server.stop();
+  await damage(clocked.server.dataDir, cutMs);
 
-  life = await startLife({ dataDir: life.server.dataDir });
-  expect(life.server.log()).toContain('a metadata record does not apply and was skipped');
+  clocked = await startClockedServer({ dataDir: clocked.server.dataDir });
+  expect(clocked.server.log()).toContain('a metadata record does not apply and was skipped');
   const count = (where: string) =>
-    life.rows(`SELECT count(*), sum(measure_value::bigint) FROM life.hosts WHERE ${where}`);
+    clocked.rows(`SELECT count(*), sum(measure_value::bigint) FROM life.hosts WHERE ${where}`);
   const expectAllRows = async () => {
     expect(await count('true')).toEqual([['60', '1770']]);
     expect(await count(`time >= from_milliseconds(${cutMs})`)).toEqual([['30', '1335']]);
   };
   await expectAllRows();
   // Clients retry the writes that got no response.
-  await life.write('hosts', rows.slice(50));
+  await clocked.write('hosts', rows.slice(50));
   await expectAllRows();
-  await life.advance('2d');
+  await clocked.advance('2d');
   await expectAllRows();
 });

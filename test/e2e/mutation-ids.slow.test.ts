@@ -4,12 +4,17 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { QueryCommand } from '@aws-sdk/client-timestream-query';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { type Life, point, retention, startLife } from '../support/life.ts';
+import {
+  type ClockedServer,
+  point,
+  retention,
+  startClockedServer,
+} from '../support/clocked-server.ts';
 import { runCommand } from '../support/tessera.ts';
 
 const DAY_MS = 86_400_000;
 
-let life: Life;
+let clocked: ClockedServer;
 let now: number;
 let tables = 0;
 /** Each test has a table of its own. */
@@ -17,36 +22,36 @@ let name: string;
 let table: string;
 
 beforeAll(async () => {
-  life = await startLife({});
+  clocked = await startClockedServer({});
 });
-afterAll(() => life?.server.dispose());
+afterAll(() => clocked?.server.dispose());
 beforeEach(async () => {
   name = `table${++tables}`;
   table = `life.${name}`;
-  await life.createTable(name, {
+  await clocked.createTable(name, {
     ...retention(1, 30),
     MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true },
   });
-  now = await life.now();
+  now = await clocked.now();
 });
 
-const shown = async (sql: string) => (await life.rows(sql)).join(' ');
+const shown = async (sql: string) => (await clocked.rows(sql)).join(' ');
 const values = () => shown(`SELECT host, measure_value::bigint FROM ${table} ORDER BY host`);
 
 /** Resolves with the mutation id. */
 async function deleteWhere(condition: string): Promise<string> {
-  const [row] = await life.rows(`DELETE FROM ${table} WHERE ${condition} RETURNING mutation_id`);
+  const [row] = await clocked.rows(`DELETE FROM ${table} WHERE ${condition} RETURNING mutation_id`);
   return String(row?.[1]);
 }
 
 const undelete = (id: string) => shown(`UNDELETE FROM ${table} MUTATION '${id}'`);
 
 test('UNDELETE rejects an id that is unknown, used or expired', async () => {
-  await life.write(name, [point('a', now, 1), point('b', now, 2)]);
+  await clocked.write(name, [point('a', now, 1), point('b', now, 2)]);
   const used = await deleteWhere("host = 'b'");
-  await life.advance('5s');
+  await clocked.advance('5s');
   const id = await deleteWhere('true');
-  const listed = await life.rows(`SHOW MUTATIONS FROM ${table}`);
+  const listed = await clocked.rows(`SHOW MUTATIONS FROM ${table}`);
   expect(listed.map(([mutation, , rows]) => `${mutation} ${rows}`)).toEqual([
     `${id} 1`,
     `${used} 1`,
@@ -54,39 +59,39 @@ test('UNDELETE rejects an id that is unknown, used or expired', async () => {
   await expect(undelete('UNKNOWN')).rejects.toThrow(/Mutation 'UNKNOWN' has no deleted rows/);
   await undelete(used);
   await expect(undelete(used)).rejects.toThrow(/restored already/);
-  await life.advance('25h');
+  await clocked.advance('25h');
   await expect(undelete(id)).rejects.toThrow(/expired/);
   expect(await values()).toBe('b,2');
 });
 
 test('the id is returned only on request, is the same for a retry, and is in the audit log', async () => {
-  await life.write(name, [point('a', now, 1)]);
+  await clocked.write(name, [point('a', now, 1)]);
   const update = `UPDATE ${table} SET measure_value::bigint = measure_value::bigint + 1 WHERE true`;
-  expect(await life.rows(update)).toEqual([['1']]);
+  expect(await clocked.rows(update)).toEqual([['1']]);
   const input = { QueryString: `${update} RETURNING mutation_id`, ClientToken: randomUUID() };
-  const first = await life.server.query.send(new QueryCommand(input));
+  const first = await clocked.server.query.send(new QueryCommand(input));
   expect(first.ColumnInfo?.map(({ Name }) => Name)).toEqual(['rows', 'mutation_id']);
-  expect((await life.server.query.send(new QueryCommand(input))).Rows).toEqual(first.Rows);
+  expect((await clocked.server.query.send(new QueryCommand(input))).Rows).toEqual(first.Rows);
   expect(await values()).toBe('a,3');
   const id = first.Rows?.[0]?.Data?.[1]?.ScalarValue;
-  await expect.poll(() => life.server.log()).toContain(`"mutationId":"${id}"`);
+  await expect.poll(() => clocked.server.log()).toContain(`"mutationId":"${id}"`);
 });
 
 test('DELETE … PERMANENTLY takes rows that are past the retention but still stored', async () => {
   const oldest = now - 30 * DAY_MS;
-  await life.write(name, [point('kim', oldest, 1), point('lee', oldest + 2 * DAY_MS, 2)]);
-  await life.advance('25h');
+  await clocked.write(name, [point('kim', oldest, 1), point('lee', oldest + 2 * DAY_MS, 2)]);
+  await clocked.advance('25h');
   expect(await shown(`DELETE FROM ${table} WHERE host = 'kim' PERMANENTLY`)).toBe('1');
-  await life.updateTable(name, retention(1, 90));
+  await clocked.updateTable(name, retention(1, 90));
   expect(await values()).toBe('lee,2');
 });
 
 const cli = (...args: readonly string[]) =>
-  runCommand(['import', ...args, '--table', table, '--data', life.server.dataDir]);
+  runCommand(['import', ...args, '--table', table, '--data', clocked.server.dataDir]);
 
 /** Imports one value for the hosts a, b and c, and resolves with the command's messages. */
 async function importValue(value: number | string, type = 'double'): Promise<string> {
-  const path = join(life.server.dataDir, `${name}-${value}.csv`);
+  const path = join(clocked.server.dataDir, `${name}-${value}.csv`);
   writeFileSync(
     path,
     `time,host,v\n${['a', 'b', 'c'].map((host) => `${now},${host},${value}\n`).join('')}`,
@@ -102,7 +107,7 @@ describe('UNDO IMPORT', () => {
   const imported = () => shown(`SELECT host, v FROM ${table} ORDER BY host`);
 
   async function writeLine(host: string, fields: string): Promise<void> {
-    const { url, accessKeyId, secretAccessKey } = life.server;
+    const { url, accessKeyId, secretAccessKey } = clocked.server;
     const headers = { authorization: `Token ${accessKeyId}:${secretAccessKey}` };
     const target = `${url}/api/v2/write?bucket=life/${name}&precision=ms`;
     const body = `${name},host=${host} ${fields} ${now}`;
@@ -124,7 +129,7 @@ describe('UNDO IMPORT', () => {
     'leaves rows %s that line protocol has amended',
     async (where) => {
       const id = await load(1);
-      if (where === 'in objects') await life.advance('2h');
+      if (where === 'in objects') await clocked.advance('2h');
       await writeLine('a', 'fan=900');
       await writeLine('b', 'v=1');
       expect(await undo(id)).toBe('1,0');
@@ -136,7 +141,7 @@ describe('UNDO IMPORT', () => {
 
   test('leaves rows that an UPDATE has changed, which then block no earlier undo', async () => {
     const [first, second] = [await load(1), await load(2)];
-    await life.rows(`UPDATE ${table} SET v = 5 WHERE host = 'a'`);
+    await clocked.rows(`UPDATE ${table} SET v = 5 WHERE host = 'a'`);
     expect([await undo(second), await undo(first)]).toEqual(['2,2', '2,0']);
     expect(await imported()).toBe('a,5.0');
   });
@@ -148,19 +153,22 @@ describe('dropping a measure', () => {
   test.each(['COLUMN', 'MEASURE'])(
     'by DROP %s frees its type once it has no rows',
     async (word) => {
-      await life.write(name, [point('a', now, 1), { ...point('b', now, 2), MeasureName: 'other' }]);
+      await clocked.write(name, [
+        point('a', now, 1),
+        { ...point('b', now, 2), MeasureName: 'other' },
+      ]);
       const drop = `ALTER TABLE ${table} DROP ${word} load`;
-      await expect(life.rows(drop)).rejects.toThrow(
+      await expect(clocked.rows(drop)).rejects.toThrow(
         /Measure 'load' cannot be dropped, because it has rows/,
       );
       await deleteWhere('true');
-      await expect(life.write(name, [double()])).rejects.toThrow();
+      await expect(clocked.write(name, [double()])).rejects.toThrow();
       expect(await shown(drop)).toBe('true');
-      await expect(life.rows(drop)).rejects.toThrow(/'load' does not exist/);
-      await life.write(name, [double()]);
+      await expect(clocked.rows(drop)).rejects.toThrow(/'load' does not exist/);
+      await clocked.write(name, [double()]);
       // Rows of the old type do not come back, and writes of it are rejected.
       expect(await shown(`UNDELETE FROM ${table} WHERE true`)).toBe('1');
-      await expect(life.write(name, [point('a', now, 1)])).rejects.toThrow();
+      await expect(clocked.write(name, [point('a', now, 1)])).rejects.toThrow();
       expect(await values()).toBe('b,2 c,');
     },
   );

@@ -3,37 +3,42 @@
  * read in the planned way falls back to another way locally.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { type Life, point, retention, startLife } from '../support/life.ts';
+import {
+  type ClockedServer,
+  point,
+  retention,
+  startClockedServer,
+} from '../support/clocked-server.ts';
 
 const MINUTE = 60_000;
 const VALUE = 'measure_value::bigint';
 const DEVICES = 3;
 const POINTS = 400;
 
-let life: Life;
+let clocked: ClockedServer;
 
 /** Old rows are in uncached objects, some were written late, and new ones are hot. */
 beforeAll(async () => {
-  life = await startLife({ tileRows: 500, args: ['--object-cache-limit', '1K'] });
-  await life.createTable('cars', {
+  clocked = await startClockedServer({ tileRows: 500, args: ['--object-cache-limit', '1K'] });
+  await clocked.createTable('cars', {
     ...retention(1, 30),
     MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true },
   });
   const rows = async (at: (index: number) => number, count: number) => {
-    const now = await life.now();
+    const now = await clocked.now();
     for (let device = 0; device < DEVICES; device++) {
       const of = Array.from({ length: count }, (_, index) =>
         point(`car-${device}`, now - at(index), index),
       );
-      await life.write('cars', of.flat());
+      await clocked.write('cars', of.flat());
     }
   };
   await rows((index) => index * 5000, POINTS);
-  await life.advance('3h');
+  await clocked.advance('3h');
   await rows((index) => 3 * 60 * MINUTE + index * 5000 + 7, 10);
   await rows((index) => index * 1000, 20);
 });
-afterAll(() => life.server.dispose());
+afterAll(() => clocked.server.dispose());
 
 const ALL = String(DEVICES * (POINTS + 30));
 
@@ -54,17 +59,17 @@ test.each([
     [[ALL, 'true']],
   ],
 ])('%s is planned once', async (sql, expected) => {
-  const before = await life.metric('tessera_query_plans_total');
-  expect(await life.rows(sql)).toEqual(expected);
-  expect(await life.metric('tessera_query_plans_total')).toBe(before + 1);
+  const before = await clocked.metric('tessera_query_plans_total');
+  expect(await clocked.rows(sql)).toEqual(expected);
+  expect(await clocked.metric('tessera_query_plans_total')).toBe(before + 1);
 });
 
 test('a hint runs one query in reference mode, and a metric counts the fast paths of others', async () => {
   const sql = `SELECT count(*), sum(${VALUE}) FROM life.cars`;
-  const kernels = () => life.metric('tessera_query_fast_paths_total{path="kernels"}');
-  const fast = await life.rows(sql);
+  const kernels = () => clocked.metric('tessera_query_fast_paths_total{path="kernels"}');
+  const fast = await clocked.rows(sql);
   const before = await kernels();
   expect(before).toBeGreaterThan(0);
-  expect(await life.rows(`/*+ NO_FAST_PATHS */ ${sql}`)).toEqual(fast);
+  expect(await clocked.rows(`/*+ NO_FAST_PATHS */ ${sql}`)).toEqual(fast);
   expect(await kernels()).toBe(before);
 });

@@ -4,17 +4,17 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { readManifest, saveManifest } from '../../src/cli/transfer/export-manifest.ts';
 import { matrixOf, nameOf, promqlClient } from '../promql/client.ts';
 import { runScripts } from '../promql/run-scripts.ts';
+import { type ClockedServer, startClockedServer } from '../support/clocked-server.ts';
 import { codeBlockWith } from '../support/guide-blocks.ts';
-import { type Life, startLife } from '../support/life.ts';
 import { field, type SentSeries } from '../support/messages.ts';
 import { attributesOf, postOtlp } from '../support/otlp.ts';
 import { makeDataDir, runCommand } from '../support/tessera.ts';
 
-let life: Life;
+let clocked: ClockedServer;
 let nowMs: number;
 
-const client = (location = 'metrics') => promqlClient(life.server, location);
-const sql = async (text: string) => (await life.rows(text)).join(' ');
+const client = (location = 'metrics') => promqlClient(clocked.server, location);
+const sql = async (text: string) => (await clocked.rows(text)).join(' ');
 const text = (number: number, value: string) => field(number, Buffer.from(value));
 
 /** The values are a minute apart, and the last is of now. */
@@ -34,18 +34,22 @@ async function ask(query: string, location?: string): Promise<string> {
 }
 
 async function run(command: string): Promise<string> {
-  const { code, stderr } = await runCommand([...command.split(' '), '--data', life.server.dataDir]);
+  const { code, stderr } = await runCommand([
+    ...command.split(' '),
+    '--data',
+    clocked.server.dataDir,
+  ]);
   expect(code, stderr).toBe(0);
   return stderr;
 }
 
 beforeAll(async () => {
-  life = await startLife({ tileRows: 100_000 });
+  clocked = await startClockedServer({ tileRows: 100_000 });
 });
-afterAll(() => life.server.dispose());
+afterAll(() => clocked.server.dispose());
 
 test('the scripts pass on hot and on sealed rows', async () => {
-  const outcomes = await runScripts(life, 'test/promql/scripts');
+  const outcomes = await runScripts(clocked, 'test/promql/scripts');
   expect(new Set(outcomes.map(({ verdict, problem }) => problem ?? verdict))).toEqual(
     new Set(['passed']),
   );
@@ -53,7 +57,7 @@ test('the scripts pass on hot and on sealed rows', async () => {
 
 describe('with samples', () => {
   beforeAll(async () => {
-    nowMs = await life.now();
+    nowMs = await clocked.now();
     await client().write([
       series(
         { __name__: 'http_requests_total', instance: 'a', time: 'x' },
@@ -100,7 +104,7 @@ describe('with samples', () => {
         'backup',
         ...args.split(' '),
         '--data',
-        life.server.dataDir,
+        clocked.server.dataDir,
       ]);
       expect(code, stderr).toBe(0);
     }
@@ -189,9 +193,9 @@ describe('with samples', () => {
   });
 
   test('a wrong key, path, database or table is named', async () => {
-    const stranger = promqlClient({ url: life.server.url }, 'metrics');
+    const stranger = promqlClient({ url: clocked.server.url }, 'metrics');
     expect((await stranger.call('labels')).status).toBe(401);
-    expect(await (await fetch(`${life.server.url}/api/v1/labels`)).text()).toContain(
+    expect(await (await fetch(`${clocked.server.url}/api/v1/labels`)).text()).toContain(
       '/prometheus/DATABASE',
     );
     expect((await client('missing').call('labels')).status).toBe(404);
@@ -248,7 +252,7 @@ describe('with samples', () => {
       'service.instance.id': '7',
       'host.name': 'h',
     });
-    await postOtlp(life.server, {
+    await postOtlp(clocked.server, {
       resourceMetrics: [{ resource: { attributes }, scopeMetrics: [{ metrics }] }],
     });
     expect(
@@ -288,7 +292,7 @@ describe('with samples', () => {
         return { startTimeUnixNano: nanos(start), timeUnixNano: nanos(end), asInt: 1 };
       });
       const metrics = [{ name: 'clicks', sum: { aggregationTemporality: 1, dataPoints } }];
-      await postOtlp(life.server, { resourceMetrics: [{ scopeMetrics: [{ metrics }] }] });
+      await postOtlp(clocked.server, { resourceMetrics: [{ scopeMetrics: [{ metrics }] }] });
     }
     expect(
       await sql(`SELECT ${nowMs} - to_milliseconds("$start") FROM otel."metrics$markers"
@@ -365,7 +369,7 @@ describe('with samples', () => {
       ),
     ).toBe('6');
     expect(
-      await life.explain(`SELECT * FROM ${call('http_requests_total{instance=~"a|c"}')}`),
+      await clocked.explain(`SELECT * FROM ${call('http_requests_total{instance=~"a|c"}')}`),
     ).toContain('instance in [a, c]');
     await expect(sql(`SELECT * FROM ${call('up[5m]')}`)).rejects.toThrow('not a range vector');
   });

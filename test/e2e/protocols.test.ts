@@ -2,7 +2,7 @@
 import { gzipSync } from 'node:zlib';
 import { CreateDatabaseCommand } from '@aws-sdk/client-timestream-write';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { lifeOn } from '../support/life.ts';
+import { clockedServerOf } from '../support/clocked-server.ts';
 import { compressed, requestOf } from '../support/messages.ts';
 import { rowsOf } from '../support/rows.ts';
 import { type SharedTessera, sharedTessera } from '../support/shared-tessera.ts';
@@ -63,22 +63,22 @@ describe('line protocol', () => {
       const sql = 'SELECT total, used, "in", out FROM telegraf.swap';
       expect(await rowsOf(second.query, sql)).toEqual([['8', '4', '1', '2']]);
 
-      const life = lifeOn(second);
+      const clocked = clockedServerOf(second);
       const late = at - 48 * 3_600_000;
       const row = () =>
-        life.rows('SELECT total, used, note FROM telegraf.late ORDER BY time LIMIT 1');
+        clocked.rows('SELECT total, used, note FROM telegraf.late ORDER BY time LIMIT 1');
       await write(second, late, 'total=8i,used=3i');
       await write(second, late + 1, 'total=1i');
-      await life.advance('20m');
-      expect(await life.objects('tiles/')).toHaveLength(1);
+      await clocked.advance('20m');
+      expect(await clocked.objects('tiles/')).toHaveLength(1);
       await write(second, late, 'used=4i,note="late"');
       await write(second, late + 1, 'total=1i');
       expect(await row()).toEqual([['8', '4', 'late']]);
-      await life.advance('20m');
-      expect(await life.metric('tessera_memory_rows')).toBe(1);
+      await clocked.advance('20m');
+      expect(await clocked.metric('tessera_memory_rows')).toBe(1);
       expect(await row()).toEqual([['8', '4', 'late']]);
-      expect(await life.rows('SELECT count(*) FROM telegraf.late')).toEqual([['2']]);
-      expect(await life.metric('tessera_magnetic_records_rejected_total')).toBe(0);
+      expect(await clocked.rows('SELECT count(*) FROM telegraf.late')).toEqual([['2']]);
+      expect(await clocked.metric('tessera_magnetic_records_rejected_total')).toBe(0);
 
       // A full store asks clients to retry.
       let response: Response | undefined;

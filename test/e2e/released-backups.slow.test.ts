@@ -8,7 +8,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { lifeOn, point } from '../support/life.ts';
+import { clockedServerOf, point } from '../support/clocked-server.ts';
 import { makeDataDir, runCommand, startTessera } from '../support/tessera.ts';
 
 const FIXTURES = join(import.meta.dirname, '..', 'released', 'backups');
@@ -29,7 +29,7 @@ test.each(readdirSync(FIXTURES))('%s is restored and continued', async (name) =>
     const args = ['--backup', target, '--backup-key', passphrase, '--backup-keep', '99999d'];
     const server = await startTessera({ dataDir: `${root}/${directory}`, args });
     onTestFinished(() => server.kill());
-    return lifeOn(server);
+    return clockedServerOf(server);
   };
 
   const restored = await backup(['restore', '--into', `${root}/restored`]);

@@ -1,45 +1,51 @@
 /** Changing the type of a measure and the value of a dimension, through a real server. */
 import { rm } from 'node:fs/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { createDatabase, type Life, point, startLife } from '../support/life.ts';
+import {
+  type ClockedServer,
+  createDatabase,
+  point,
+  startClockedServer,
+} from '../support/clocked-server.ts';
 import { makeDataDir } from '../support/tessera.ts';
 
 let dataDir: string;
-let life: Life;
+let clocked: ClockedServer;
 
-const start = () => startLife({ tileRows: 100, dataDir, args: ['--resident-tiles', '2'] });
-const flat = async (sql: string) => (await life.rows(sql)).map((row) => row.map(String).join(' '));
+const start = () => startClockedServer({ tileRows: 100, dataDir, args: ['--resident-tiles', '2'] });
+const flat = async (sql: string) =>
+  (await clocked.rows(sql)).map((row) => row.map(String).join(' '));
 
 /** Hosts a, b and c have a row every hour, with n from 1 to 100. Most of them are sealed. */
 async function fill(table: string, properties = ''): Promise<void> {
-  await life.rows(`CREATE TABLE life.${table} (host varchar, rack varchar, time timestamp,
+  await clocked.rows(`CREATE TABLE life.${table} (host varchar, rack varchar, time timestamp,
     n bigint COMMENT 'A number', other double) WITH (memory_retention = 1h ${properties})`);
   const rows = (from: number, until: number) => `INSERT INTO life.${table} (host, time, n, other)
     SELECT host, bin(now(), 1h) - (101 - n) * 1h, n, 0.5
     FROM UNNEST(ARRAY['a', 'b', 'c']) AS h(host) CROSS JOIN UNNEST(sequence(${from}, ${until})) AS s(n)`;
-  await life.rows(rows(1, 90));
-  await life.rows(`DELETE FROM life.${table} WHERE n < 0`);
-  await life.rows(rows(91, 100));
+  await clocked.rows(rows(1, 90));
+  await clocked.rows(`DELETE FROM life.${table} WHERE n < 0`);
+  await clocked.rows(rows(91, 100));
 }
 
 beforeAll(async () => {
   dataDir = await makeDataDir();
-  life = await start();
-  await createDatabase(life.server);
+  clocked = await start();
+  await createDatabase(clocked.server);
 });
 
 afterAll(async () => {
-  await life?.server.kill();
+  await clocked?.server.kill();
   await rm(dataDir, { recursive: true, force: true });
 });
 
 describe('SET DATA TYPE', () => {
   test('converts hot, sealed, offloaded and deleted rows, and survives a crash', async () => {
     await fill('typed');
-    await life.advance('11m');
-    await life.rows('ALTER TABLE life.typed RENAME COLUMN n TO number');
-    await life.rows("DELETE FROM life.typed WHERE host = 'a' AND number <= 10");
-    await life.rows("INSERT INTO life.typed (host, time, number) VALUES ('d', now(), 1000)");
+    await clocked.advance('11m');
+    await clocked.rows('ALTER TABLE life.typed RENAME COLUMN n TO number');
+    await clocked.rows("DELETE FROM life.typed WHERE host = 'a' AND number <= 10");
+    await clocked.rows("INSERT INTO life.typed (host, time, number) VALUES ('d', now(), 1000)");
     const totals =
       'SELECT typeof(min(number)), count(number), sum(number), sum(other) FROM life.typed';
     expect(await flat(totals)).toEqual(['bigint 291 16095 145.0']);
@@ -47,19 +53,19 @@ describe('SET DATA TYPE', () => {
       'true',
     ]);
     expect(await flat(totals)).toEqual(['double 291 16095.0 145.0']);
-    await life.server.kill();
-    life = await start();
-    await life.advance('12m');
-    await life.rows('UNDELETE FROM life.typed WHERE true');
+    await clocked.server.kill();
+    clocked = await start();
+    await clocked.advance('12m');
+    await clocked.rows('UNDELETE FROM life.typed WHERE true');
     expect(await flat(totals)).toEqual(['double 301 16150.0 150.0']);
     expect(await flat('DESCRIBE life.typed')).toContain('number double MULTI A number');
   });
 
   test('makes writes follow the new type, also under a former name', async () => {
     const write = async (Type: 'BIGINT' | 'DOUBLE') => {
-      const { Dimensions, Time } = point('e', await life.now(), 0);
+      const { Dimensions, Time } = point('e', await clocked.now(), 0);
       const MeasureValues = [{ Name: 'n', Value: '7', Type }];
-      await life.write('typed', [
+      await clocked.write('typed', [
         { Dimensions, Time, MeasureName: 'typed', MeasureValueType: 'MULTI', MeasureValues },
       ]);
     };
@@ -70,34 +76,34 @@ describe('SET DATA TYPE', () => {
 
   test('changes nothing if a value cannot be converted, unless USING says how', async () => {
     await fill('texts');
-    await life.rows(
+    await clocked.rows(
       "ALTER TABLE life.texts ALTER n TYPE varchar USING if(n = 50, 'n/a', CAST(n AS varchar))",
     );
-    await expect(life.rows('ALTER TABLE life.texts ALTER n TYPE bigint')).rejects.toThrow('n/a');
+    await expect(clocked.rows('ALTER TABLE life.texts ALTER n TYPE bigint')).rejects.toThrow('n/a');
     expect(await flat("SELECT count(*) FROM life.texts WHERE n = 'n/a'")).toEqual(['3']);
-    await life.rows('ALTER TABLE life.texts ALTER n TYPE bigint USING TRY_CAST(n AS bigint)');
-    await life.rows('ALTER TABLE life.texts ALTER n TYPE bigint');
+    await clocked.rows('ALTER TABLE life.texts ALTER n TYPE bigint USING TRY_CAST(n AS bigint)');
+    await clocked.rows('ALTER TABLE life.texts ALTER n TYPE bigint');
     expect(await flat('SELECT count(*), count(n), sum(n) FROM life.texts')).toEqual([
       '300 297 15000',
     ]);
   });
 
   test('converts one measure of single-measure records, unless a view reads it', async () => {
-    await life.createTable('single');
-    const nowMs = await life.now();
-    await life.write('single', [
+    await clocked.createTable('single');
+    const nowMs = await clocked.now();
+    await clocked.write('single', [
       point('a', nowMs, 1),
       { ...point('a', nowMs, 2), MeasureName: 'kept' },
     ]);
-    await life.rows(`CREATE MATERIALIZED VIEW life.single_sums AS
+    await clocked.rows(`CREATE MATERIALIZED VIEW life.single_sums AS
       SELECT bin(time, 1h), sum(measure_value::bigint) AS total FROM life.single
       WHERE measure_name = 'kept' GROUP BY 1`);
     await expect(
-      life.rows('ALTER TABLE life.single ALTER COLUMN kept SET DATA TYPE double'),
+      clocked.rows('ALTER TABLE life.single ALTER COLUMN kept SET DATA TYPE double'),
     ).rejects.toThrow('depend on it: life.single_sums');
-    await life.rows('ALTER TABLE life.single ALTER COLUMN load SET DATA TYPE double');
-    await life.write('single', [{ ...point('b', nowMs, 3), MeasureValueType: 'DOUBLE' }]);
-    await expect(life.write('single', [point('c', nowMs, 4)])).rejects.toThrow('rejected');
+    await clocked.rows('ALTER TABLE life.single ALTER COLUMN load SET DATA TYPE double');
+    await clocked.write('single', [{ ...point('b', nowMs, 3), MeasureValueType: 'DOUBLE' }]);
+    await expect(clocked.write('single', [point('c', nowMs, 4)])).rejects.toThrow('rejected');
     const rows =
       'SELECT measure_name, measure_value::bigint, measure_value::double FROM life.single ORDER BY 1, 3';
     expect(await flat(rows)).toEqual(['kept 2 null', 'load null 1.0', 'load null 3.0']);
@@ -106,7 +112,7 @@ describe('SET DATA TYPE', () => {
 
   test('succeeds beside writers that never pause, and loses none of their writes', async () => {
     await fill('raced');
-    const nowMs = await life.now();
+    const nowMs = await clocked.now();
     let [acknowledged, isAltered] = [0, false];
     const writers = ['a', 'b', 'c'].map(async (writer) => {
       for (let at = 0; !isAltered; at++) {
@@ -119,14 +125,14 @@ describe('SET DATA TYPE', () => {
           MeasureValueType: 'MULTI' as const,
           MeasureValues,
         };
-        await life.write('raced', [record]).then(
+        await clocked.write('raced', [record]).then(
           () => acknowledged++,
           (error: Error) => expect(error.name).toMatch(/^(RejectedRecords|Throttling)Exception$/),
         );
       }
     });
     await expect.poll(() => acknowledged).toBeGreaterThan(10);
-    await life.rows('ALTER TABLE life.raced ALTER n TYPE double').finally(() => {
+    await clocked.rows('ALTER TABLE life.raced ALTER n TYPE double').finally(() => {
       isAltered = true;
     });
     await Promise.all(writers);
@@ -143,14 +149,14 @@ describe('SET DATA TYPE', () => {
     ['life.single ALTER measure_value::bigint TYPE double', 'shared by many measure names'],
     ['life.single_sums ALTER total TYPE double', 'is a view'],
   ])('refuses %s', async (rest, message) => {
-    await expect(life.rows(`ALTER TABLE ${rest}`)).rejects.toThrow(message);
+    await expect(clocked.rows(`ALTER TABLE ${rest}`)).rejects.toThrow(message);
   });
 
   test('refuses a column that a materialized view reads', async () => {
-    await life.rows(
+    await clocked.rows(
       'CREATE MATERIALIZED VIEW life.sums AS SELECT bin(time, 1d), sum(n) AS n FROM life.texts GROUP BY 1',
     );
-    await expect(life.rows('ALTER TABLE life.texts ALTER n TYPE double')).rejects.toThrow(
+    await expect(clocked.rows('ALTER TABLE life.texts ALTER n TYPE double')).rejects.toThrow(
       'depend on it: life.sums',
     );
   });
@@ -164,13 +170,13 @@ describe('UPDATE of a dimension', () => {
 
   test('moves the selected rows, and views and the newest values follow', async () => {
     await fill('moved');
-    await life.rows(
+    await clocked.rows(
       'CREATE MATERIALIZED VIEW life.by_host AS SELECT bin(time, 1d), host, sum(n) AS n FROM life.moved GROUP BY 1, 2',
     );
-    await life.advance('11m');
+    await clocked.advance('11m');
     const newest = 'SELECT host, max_by(n, time) FROM life.moved GROUP BY 1 ORDER BY 1';
     for (const _ of [1, 2]) expect(await flat(newest)).toEqual(['a 100', 'b 100', 'c 100']);
-    await life.rows("DELETE FROM life.moved WHERE host = 'c' AND n = 1");
+    await clocked.rows("DELETE FROM life.moved WHERE host = 'c' AND n = 1");
     expect(
       await flat(
         "UPDATE life.moved SET host = 'z', rack = upper(host) WHERE host <> 'b' AND n > 50",
@@ -185,7 +191,7 @@ describe('UPDATE of a dimension', () => {
     ];
     expect(await byHost('moved')).toEqual(expected);
     expect(await flat(newest)).toEqual(['a 50', 'b 100', 'c 50', 'z 100']);
-    await life.advance('11m');
+    await clocked.advance('11m');
     expect(await byHost('moved')).toEqual(expected);
     expect(await flat("SELECT count(*) FROM life.moved WHERE rack = 'C'")).toEqual(['50']);
     expect(await flat('SELECT host, sum(n) FROM life.by_host GROUP BY 1 ORDER BY 1')).toEqual([
@@ -198,8 +204,8 @@ describe('UPDATE of a dimension', () => {
   });
 
   test('joins series whose times differ, swaps others, and removes a dimension', async () => {
-    await life.rows("UPDATE life.moved SET host = lower(rack), rack = NULL WHERE host = 'z'");
-    await life.rows(
+    await clocked.rows("UPDATE life.moved SET host = lower(rack), rack = NULL WHERE host = 'z'");
+    await clocked.rows(
       "UPDATE life.moved SET host = if(host = 'b', 'c', 'b') WHERE host IN ('b', 'c')",
     );
     expect(await byHost('moved')).toEqual([
@@ -211,7 +217,7 @@ describe('UPDATE of a dimension', () => {
 
   test('changes nothing if two rows would have the same key', async () => {
     await fill('clash', ", partition_key = 'host'");
-    await life.rows(
+    await clocked.rows(
       "INSERT INTO life.clash (host, time, n) SELECT 'hot', time, 0 FROM life.clash WHERE host = 'a' AND n = 3",
     );
     const before = await byHost('clash');
@@ -220,7 +226,7 @@ describe('UPDATE of a dimension', () => {
       "host = 'b' WHERE host = 'a' AND n = 7",
       "host = 'x' WHERE host IN ('a', 'b')",
     ]) {
-      await expect(life.rows(`UPDATE life.clash SET ${change}`), change).rejects.toThrow(
+      await expect(clocked.rows(`UPDATE life.clash SET ${change}`), change).rejects.toThrow(
         'two rows the same',
       );
     }
@@ -237,6 +243,6 @@ describe('UPDATE of a dimension', () => {
     ["life.moved SET rack = 'r', n = 1", 'either measures or dimensions'],
     ["life.moved SET measure_name = 'm'", 'INSERT … SELECT'],
   ])('refuses %s', async (rest, message) => {
-    await expect(life.rows(`UPDATE ${rest} WHERE host = 'a'`)).rejects.toThrow(message);
+    await expect(clocked.rows(`UPDATE ${rest} WHERE host = 'a'`)).rejects.toThrow(message);
   });
 });

@@ -2,8 +2,8 @@
 import { readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { type ClockedServer, startClockedServer } from '../support/clocked-server.ts';
 import { loadTable, rowCount } from '../support/iceberg-client.ts';
-import { type Life, startLife } from '../support/life.ts';
 import { expectNoErrorsIn } from '../support/logged-errors.ts';
 import {
   expectRetiled,
@@ -22,60 +22,63 @@ const MAGNETIC_DAYS = 30;
 const ROWS = FLEET_HOSTS * FLEET_READINGS;
 const SUM = (ROWS * (FLEET_HOSTS - 1)) / 2;
 
-let life: Life;
+let clocked: ClockedServer;
 let fromMs: number;
 beforeAll(async () => {
-  life = await startLife({ tileRows: FLEET_TILE_ROWS, args: ['--iceberg-snapshot-ttl', '0'] });
-  fromMs = await writeFleet(life, 'fleet', MAGNETIC_DAYS);
-  await retile(life, 'fleet');
+  clocked = await startClockedServer({
+    tileRows: FLEET_TILE_ROWS,
+    args: ['--iceberg-snapshot-ttl', '0'],
+  });
+  fromMs = await writeFleet(clocked, 'fleet', MAGNETIC_DAYS);
+  await retile(clocked, 'fleet');
 });
-afterAll(() => life.server.dispose());
+afterAll(() => clocked.server.dispose());
 
-async function totals(of = life): Promise<readonly number[]> {
+async function totals(of = clocked): Promise<readonly number[]> {
   const rows = await of.rows('SELECT count(*), sum(measure_value::bigint) FROM life.fleet');
   return rows.flat().map(Number);
 }
 
-const icebergRows = async () => rowCount(await loadTable(life.server, 'life.fleet'));
+const icebergRows = async () => rowCount(await loadTable(clocked.server, 'life.fleet'));
 
 test('SHOW OBJECTS lists ranges of keys in order, and prunes as a query does', async () => {
-  const objects = await life.rows('SHOW OBJECTS FROM life.fleet');
+  const objects = await clocked.rows('SHOW OBJECTS FROM life.fleet');
   expect(objects.reduce((sum, row) => sum + Number(row[4]), 0)).toBe(ROWS);
   const keys = objects.filter(([tile]) => tile === objects[0]![0]).map((row) => `${row[7]}`);
   expect(keys[0]).toMatch(/^measure_name load, host host-000 to host-\d+$/);
   expect(keys).toEqual(keys.toSorted());
   for (const where of [`HOST = '${hostOf(7)}'`, "host = 'z'", "measure_name = 'load'"]) {
-    const listed = await life.rows(`SHOW OBJECTS FROM life.fleet WHERE ${where}`);
+    const listed = await clocked.rows(`SHOW OBJECTS FROM life.fleet WHERE ${where}`);
     const left = listed.filter((row) => `${row.at(-1)}` === 'false').length;
-    const plan = await life.explain(`SELECT * FROM life.fleet WHERE ${where}`);
+    const plan = await clocked.explain(`SELECT * FROM life.fleet WHERE ${where}`);
     expect(plan).toContain(`; ${left} of ${objects.length} objects`);
   }
-  await expect(life.rows("SHOW OBJECTS FROM life.fleet WHERE time = 'a'")).rejects.toThrow(
+  await expect(clocked.rows("SHOW OBJECTS FROM life.fleet WHERE time = 'a'")).rejects.toThrow(
     'takes a dimension or measure_name',
   );
 });
 
 test('a view is built from them, and follows a DELETE and its undoing, as does Iceberg', async () => {
-  await life.rows(`CREATE MATERIALIZED VIEW life.minutes AS
+  await clocked.rows(`CREATE MATERIALIZED VIEW life.minutes AS
     SELECT bin(time, 1m), count(*) AS n, sum(measure_value::bigint) AS total FROM life.fleet GROUP BY 1`);
   const expectEverywhere = async (rows: number, sum: number) => {
     expect(await icebergRows()).toBe(rows);
     for (const by of ['0s', '1h']) {
-      await life.advance(by);
-      const bins = await life.rows('SELECT sum(n), sum(total) FROM life.minutes');
+      await clocked.advance(by);
+      const bins = await clocked.rows('SELECT sum(n), sum(total) FROM life.minutes');
       expect([await totals(), bins.flat().map(Number)]).toEqual(Array(2).fill([rows, sum]));
     }
   };
   await expectEverywhere(ROWS, SUM);
   // One minute of all series is in every object of the window.
-  const [[, mutation] = []] = await life.rows(
+  const [[, mutation] = []] = await clocked.rows(
     `DELETE FROM life.fleet WHERE time = from_milliseconds(${fromMs + MINUTE}) RETURNING mutation_id`,
   );
   await expectEverywhere(ROWS - FLEET_HOSTS, SUM - SUM / FLEET_READINGS);
-  await life.rows(`UNDELETE FROM life.fleet MUTATION '${mutation}'`);
+  await clocked.rows(`UNDELETE FROM life.fleet MUTATION '${mutation}'`);
   await expectEverywhere(ROWS, SUM);
-  await expectRetiled(life, 'fleet');
-  await life.rows('DROP MATERIALIZED VIEW life.minutes');
+  await expectRetiled(clocked, 'fleet');
+  await clocked.rows('DROP MATERIALIZED VIEW life.minutes');
 });
 
 test('a backup restores them with their layout', async () => {
@@ -83,13 +86,13 @@ test('a backup restores them with their layout', async () => {
   onTestFinished(() => rm(directory, { recursive: true, force: true }));
   const [target, dataDir] = [join(directory, 'backup'), join(directory, 'data')];
   for (const command of [
-    ['backup', 'create', target, '--data', life.server.dataDir],
+    ['backup', 'create', target, '--data', clocked.server.dataDir],
     ['backup', 'restore', target, '--into', dataDir],
   ]) {
     const { code, stderr } = await runCommand(command);
     expect(code, stderr).toBe(0);
   }
-  const copy = await startLife({ tileRows: FLEET_TILE_ROWS, dataDir });
+  const copy = await startClockedServer({ tileRows: FLEET_TILE_ROWS, dataDir });
   try {
     expect(await totals(copy)).toEqual([ROWS, SUM]);
     await expectRetiled(copy, 'fleet');
@@ -100,7 +103,7 @@ test('a backup restores them with their layout', async () => {
 
 test('erasure leaves no trace of a host that was the bound of a range of keys', async () => {
   // On the shared server, the erasure would wait for the Iceberg snapshots to expire.
-  const own = await startLife({ tileRows: FLEET_TILE_ROWS });
+  const own = await startClockedServer({ tileRows: FLEET_TILE_ROWS });
   onTestFinished(() => own.server.dispose());
   await writeFleet(own, 'fleet');
   await retile(own, 'fleet');
@@ -117,18 +120,18 @@ test('erasure leaves no trace of a host that was the bound of a range of keys', 
 test('retention hides the old half of each of them, and then removes them', async () => {
   const half = FLEET_READINGS / 2;
   const cutMs = fromMs + (half - 0.5) * MINUTE + MAGNETIC_DAYS * DAY + 60 * MINUTE;
-  await life.advance(`${cutMs - (await life.now())}ms`);
+  await clocked.advance(`${cutMs - (await clocked.now())}ms`);
   const rows = FLEET_HOSTS * half;
   expect(await totals()).toEqual([rows, SUM / 2]);
   expect(await icebergRows()).toBe(rows);
   const one = `SELECT count(*) FROM life.fleet WHERE host = '${hostOf(111)}'`;
-  expect(Number((await life.rows(one))[0]?.[0])).toBe(half);
-  await life.advance('3d');
-  expect(await life.rows('SHOW OBJECTS FROM life.fleet')).toEqual([]);
-  expectNoErrorsIn(life.server.log());
+  expect(Number((await clocked.rows(one))[0]?.[0])).toBe(half);
+  await clocked.advance('3d');
+  expect(await clocked.rows('SHOW OBJECTS FROM life.fleet')).toEqual([]);
+  expectNoErrorsIn(clocked.server.log());
 });
 
-async function filesWith({ server }: Life, text: string): Promise<readonly string[]> {
+async function filesWith({ server }: ClockedServer, text: string): Promise<readonly string[]> {
   const found: string[] = [];
   for (const entry of await readdir(server.dataDir, { recursive: true })) {
     // This also skips directories, and files that have been deleted since the listing.

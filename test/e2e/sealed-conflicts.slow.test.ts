@@ -7,19 +7,24 @@ import {
   WriteRecordsCommand,
 } from '@aws-sdk/client-timestream-write';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { type Life, point, retention, startLife } from '../support/life.ts';
+import {
+  type ClockedServer,
+  point,
+  retention,
+  startClockedServer,
+} from '../support/clocked-server.ts';
 
 const LATE = {
   ...retention(1, 30),
   MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true },
 };
-let life: Life;
+let clocked: ClockedServer;
 
 beforeAll(async () => {
-  life = await startLife({ tileRows: 1000, args: ['--object-cache-limit', '1K'] });
-  await life.advance('1m');
+  clocked = await startClockedServer({ tileRows: 1000, args: ['--object-cache-limit', '1K'] });
+  await clocked.advance('1m');
 });
-afterAll(() => life?.server.dispose());
+afterAll(() => clocked?.server.dispose());
 
 /**
  * Resolves with the index and the reason of each rejected record. `headers` are added to the
@@ -30,7 +35,7 @@ async function write(
   records: _Record[],
   { headers = {}, losesFirst = false }: { headers?: object; losesFirst?: boolean },
 ): Promise<readonly string[]> {
-  const { url: endpoint, accessKeyId, secretAccessKey } = life.server;
+  const { url: endpoint, accessKeyId, secretAccessKey } = clocked.server;
   const credentials = { accessKeyId, secretAccessKey };
   const client = new TimestreamWriteClient({ endpoint, region: 'us-east-1', credentials });
   let attempts = 0;
@@ -65,31 +70,31 @@ async function write(
 }
 
 test('rows are compared with an object that is too large for the cache', async () => {
-  await life.createTable('large', LATE);
-  const now = await life.now();
+  await clocked.createTable('large', LATE);
+  const now = await clocked.now();
   const at = (step: number, value = step) => point(`h${step % 3}`, now - step * 10_000, value, 2);
-  await life.write(
+  await clocked.write(
     'large',
     Array.from({ length: 300 }, (_, step) => at(step)),
   );
-  await life.advance('3h');
+  await clocked.advance('3h');
   const headers = { 'x-tessera-outcomes': 'all' };
   const between = point('h1', now - 15_000, 1);
   const rejected = await write('large', [at(7), at(8, -1), between, at(299, -1)], { headers });
   expect(rejected).toEqual([expect.stringMatching(/^1 .* exists/), expect.stringMatching(/^3 /)]);
-  await life.rows('DELETE FROM life.large WHERE measure_value::bigint = 20');
+  await clocked.rows('DELETE FROM life.large WHERE measure_value::bigint = 20');
   const others = [at(20, -1), at(23, -1), point('new', now - 15_000, 1)];
   expect(await write('large', others, { headers })).toEqual([expect.stringMatching(/^1 /)]);
   expect(await write('large', [point('other', now - 15_000, 1)], { headers })).toEqual([]);
-  expect(await life.rows('SELECT count(*) FROM life.large')).toEqual([['303']]);
+  expect(await clocked.rows('SELECT count(*) FROM life.large')).toEqual([['303']]);
 });
 
 test('a retry stores deleted rows if its request began after the DELETE, and never drops them silently', async () => {
-  await life.createTable('again');
-  const records = [point('a', await life.now(), 1)];
-  await life.write('again', records);
-  await life.rows('DELETE FROM life.again WHERE true');
-  const count = async () => `${await life.rows('SELECT count(*) FROM life.again')}`;
+  await clocked.createTable('again');
+  const records = [point('a', await clocked.now(), 1)];
+  await clocked.write('again', records);
+  await clocked.rows('DELETE FROM life.again WHERE true');
+  const count = async () => `${await clocked.rows('SELECT count(*) FROM life.again')}`;
   const anonymous = await write('again', records, { headers: { 'retry-attempt': '1' } });
   expect([anonymous, await count()]).toEqual([[expect.stringMatching(/in a new request/)], '0']);
   expect([await write('again', records, { losesFirst: true }), await count()]).toEqual([[], '1']);
@@ -101,8 +106,8 @@ test('records and lines give a point the same fields wherever its earlier writes
   const histories = versions.flatMap((a) =>
     versions.flatMap((b) => versions.map((c) => [a, b, c])),
   );
-  const { url, accessKeyId, secretAccessKey } = life.server;
-  const now = await life.now();
+  const { url, accessKeyId, secretAccessKey } = clocked.server;
+  const now = await clocked.now();
   const send = async (table: string, step: number) => {
     const hosts = histories.map((history) => [`h${history.join('')}`, history[step]!] as const);
     const records = hosts.flatMap(([host, Version]): _Record[] => {
@@ -121,29 +126,29 @@ test('records and lines give a point the same fields wherever its earlier writes
     expect(response.status).toBe(204);
   };
   const rowsOf = (table: string) =>
-    life.rows(`SELECT host, f0, f1, f2 FROM life.${table} ORDER BY host`);
-  for (const table of ['hot', 'cold']) await life.createTable(table, LATE);
+    clocked.rows(`SELECT host, f0, f1, f2 FROM life.${table} ORDER BY host`);
+  for (const table of ['hot', 'cold']) await clocked.createTable(table, LATE);
   for (const step of [0, 1, 2]) await send('hot', step);
   await send('cold', 0);
-  await life.advance('3h');
+  await clocked.advance('3h');
   for (const step of [1, 2]) await send('cold', step);
   const expected = await rowsOf('hot');
   expect(expected).toContainEqual(['h320', '1.0', null, '1.0']);
   expect(await rowsOf('cold')).toEqual(expected);
-  await life.advance('3h');
+  await clocked.advance('3h');
   expect(await rowsOf('cold')).toEqual(expected);
 });
 
 test('a row is not reported as stored if the object that may have its key is unreadable', async () => {
-  const before = await life.objects('tiles/');
-  await life.createTable('harmed', LATE);
-  const now = await life.now();
-  await life.write('harmed', [point('a', now, 1)]);
-  await life.advance('3h');
+  const before = await clocked.objects('tiles/');
+  await clocked.createTable('harmed', LATE);
+  const now = await clocked.now();
+  await clocked.write('harmed', [point('a', now, 1)]);
+  await clocked.advance('3h');
   const headers = { 'x-tessera-outcomes': 'all' };
   expect(await write('harmed', [point('a', now, 1)], { headers })).toEqual([]);
-  for (const key of await life.objects('tiles/')) {
-    if (!before.includes(key)) await truncate(join(life.server.dataDir, 'objects', key), 100);
+  for (const key of await clocked.objects('tiles/')) {
+    if (!before.includes(key)) await truncate(join(clocked.server.dataDir, 'objects', key), 100);
   }
   await expect(write('harmed', [point('a', now, 2)], { headers })).rejects.toThrow(/damaged/);
 });

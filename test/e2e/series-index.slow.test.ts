@@ -1,26 +1,26 @@
 /** Queries of a fleet read only their series, and return what a scan of all objects returns. */
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { type Life, startLife } from '../support/life.ts';
+import { type ClockedServer, startClockedServer } from '../support/clocked-server.ts';
 
 const METERS = 6000;
 const READINGS = 30;
 const START = "TIMESTAMP '2026-01-01 00:00:00'";
 
 /** Every seventh meter has no feeder, and every hundredth stops half way. */
-async function load(life: Life): Promise<void> {
-  await life.rows(`CREATE TABLE life.fleet
+async function load(clocked: ClockedServer): Promise<void> {
+  await clocked.rows(`CREATE TABLE life.fleet
     (time timestamp, meter varchar, feeder varchar, kwh double, n bigint,
       isOn boolean, note varchar)
     WITH (dimensions = ARRAY['meter', 'feeder'], memory_retention = 1h)`);
   for (let from = 0; from < READINGS; from += 10) {
-    await life.rows(`INSERT INTO life.fleet SELECT ${START} + r * 15m,
+    await clocked.rows(`INSERT INTO life.fleet SELECT ${START} + r * 15m,
         'm' || lpad(CAST(m AS varchar), 5, '0'), if(m % 7 > 0, 'f' || CAST(m % 300 AS varchar)),
         m + r / 4.0, if(r % 3 > 0, m * r), r % 2 = 0, if(r % 5 = 0, 'note ' || CAST(m AS varchar))
       FROM UNNEST(sequence(${from}, ${from + 9})) AS a(r),
         UNNEST(sequence(0, ${METERS - 1})) AS b(m)
       WHERE m % 100 > 0 OR r < ${READINGS / 2}`);
-    await life.advance('2h');
+    await clocked.advance('2h');
   }
 }
 
@@ -49,14 +49,17 @@ describe.each([
   ['local files', []],
   ['a remote store', ['--in-memory', '--disk-cache-limit', '16M']],
 ])('with %s', (place, args) => {
-  let life: Life;
+  let clocked: ClockedServer;
   beforeAll(async () => {
-    life = await startLife({ tileRows: 200_000, args: [...args, '--object-cache-limit', '1M'] });
-    await load(life);
+    clocked = await startClockedServer({
+      tileRows: 200_000,
+      args: [...args, '--object-cache-limit', '1M'],
+    });
+    await load(clocked);
   });
-  afterAll(() => life.server.dispose());
+  afterAll(() => clocked.server.dispose());
 
-  const sorted = async (sql: string) => (await life.rows(sql)).map((row) => row.join()).sort();
+  const sorted = async (sql: string) => (await clocked.rows(sql)).map((row) => row.join()).sort();
   async function expectSameAsScan(sql: string): Promise<void> {
     const found = await sorted(sql);
     expect(found).not.toEqual([]);
@@ -64,13 +67,13 @@ describe.each([
   }
 
   test.each(QUERIES)('%s', async (sql) => {
-    expect(await life.explain(sql)).toMatch(/Fast paths: .*series_index/);
+    expect(await clocked.explain(sql)).toMatch(/Fast paths: .*series_index/);
     await expectSameAsScan(sql);
   });
 
   test('the newest row is read from the newest object that has one', async () => {
     const newest = (meter: string) =>
-      life.explain(
+      clocked.explain(
         `SELECT kwh FROM life.fleet WHERE meter = '${meter}' ORDER BY time DESC LIMIT 1`,
       );
     for (const meter of ['m00001', 'm00100'])
@@ -79,14 +82,14 @@ describe.each([
 
   test('a condition that most series pass is left to a scan', async () => {
     const sql = "SELECT avg(kwh) FROM life.fleet WHERE meter LIKE 'm0%'";
-    expect(await life.explain(sql)).not.toContain('series_index');
+    expect(await clocked.explain(sql)).not.toContain('series_index');
   });
 
   test('hot rows amend the rows that a lookup finds, and a DELETE removes some', async () => {
-    await life.rows(`UPDATE life.fleet SET kwh = -1 WHERE meter = 'm03141' AND n IS NULL`);
-    await life.rows(`INSERT INTO life.fleet (time, meter, feeder, kwh)
+    await clocked.rows(`UPDATE life.fleet SET kwh = -1 WHERE meter = 'm03141' AND n IS NULL`);
+    await clocked.rows(`INSERT INTO life.fleet (time, meter, feeder, kwh)
       VALUES (${START} + 1m, 'm03141', 'f141', 5), (${START} + 1d, 'm00200', 'f200', 6)`);
-    await life.rows(`DELETE FROM life.fleet WHERE feeder = 'f100' AND time > ${START} + 1h`);
+    await clocked.rows(`DELETE FROM life.fleet WHERE feeder = 'f100' AND time > ${START} + 1h`);
     for (const sql of QUERIES.filter((each) => /m03141|00'/.test(each)))
       await expectSameAsScan(sql);
   });
@@ -94,9 +97,9 @@ describe.each([
   if (place !== 'local files') return;
   test('a damaged range is never returned', async () => {
     // Background work has ended after this, but replaced objects may still be deleted.
-    await life.advance('1s');
-    for (const key of await life.objects('tiles/')) {
-      const path = `${life.server.dataDir}/objects/${key}`;
+    await clocked.advance('1s');
+    for (const key of await clocked.objects('tiles/')) {
+      const path = `${clocked.server.dataDir}/objects/${key}`;
       const bytes = await readFile(path).catch(() => undefined);
       if (bytes === undefined) continue;
       await rm(path, { force: true });
@@ -106,6 +109,6 @@ describe.each([
       );
     }
     const unread = "SELECT note FROM life.fleet WHERE meter = 'm04500'";
-    await expect(life.rows(unread)).rejects.toThrow('are damaged');
+    await expect(clocked.rows(unread)).rejects.toThrow('are damaged');
   });
 });

@@ -3,31 +3,31 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CreateTableCommand, WriteRecordsCommand } from '@aws-sdk/client-timestream-write';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { type ClockedServer, startClockedServer } from '../support/clocked-server.ts';
 import { loadTable, rowCount } from '../support/iceberg-client.ts';
-import { type Life, startLife } from '../support/life.ts';
 import { makeDataDir, runCommand } from '../support/tessera.ts';
 
-let life: Life;
+let clocked: ClockedServer;
 let files: string;
 
 beforeAll(async () => {
-  [life, files] = await Promise.all([startLife({ tileRows: 5000 }), makeDataDir()]);
+  [clocked, files] = await Promise.all([startClockedServer({ tileRows: 5000 }), makeDataDir()]);
   await run('CREATE SCHEMA db');
 });
 afterAll(async () => {
-  await life.server.dispose();
+  await clocked.server.dispose();
   rmSync(files, { recursive: true });
 });
 
 /** Returns the rows of the last statement, with commas between values and spaces between rows. */
 async function run(...statements: readonly string[]): Promise<string> {
   let text = '';
-  for (const sql of statements) text = (await life.rows(sql)).join(' ');
+  for (const sql of statements) text = (await clocked.rows(sql)).join(' ');
   return text;
 }
 
 async function post(path: string, body = '') {
-  const { url, accessKeyId, secretAccessKey } = life.server;
+  const { url, accessKeyId, secretAccessKey } = clocked.server;
   const headers = { authorization: `Token ${accessKeyId}:${secretAccessKey}` };
   const response = await fetch(url + path, { method: 'POST', body, headers });
   return `${response.status} ${await response.text()}`.trim();
@@ -36,7 +36,7 @@ async function post(path: string, body = '') {
 async function cli(command: string, code = 0): Promise<string> {
   const own = command.startsWith('import') ? ` --progress @progress --rejected @rejected` : '';
   const args = (command + own).replaceAll('@', `${files}/`).split(' ');
-  const result = await runCommand([...args, '--data', life.server.dataDir]);
+  const result = await runCommand([...args, '--data', clocked.server.dataDir]);
   expect(result.code, result.stderr).toBe(code);
   return result.stderr;
 }
@@ -53,7 +53,7 @@ describe('keys', () => {
     expect(await run('SELECT id + 1 FROM db.keyed WHERE id > 8 ORDER BY id')).toBe('10 11 12 13');
     expect(await run('SELECT v FROM db.keyed WHERE id = 7 AND time = at')).toBe('7.0');
     expect(await run('SELECT v FROM db.keyed WHERE id = 8 AND time = at')).toBe('8.0');
-    expect(await life.explain('SELECT v FROM db.keyed WHERE id = 7')).toContain("'7'");
+    expect(await clocked.explain('SELECT v FROM db.keyed WHERE id = 7')).toContain("'7'");
     const lines = ['id=007', 'id=x', 'id=1,more=1'].map((tags) => `metrics,${tags} v=0.5`);
     expect(await post('/write?db=db&rp=keyed', lines.join('\n'))).toMatch(
       /must be a bigint.*not part of the primary key/,
@@ -136,20 +136,22 @@ describe('keys', () => {
       'CREATE TABLE db.parts (id bigint, stock bigint, PRIMARY KEY (id))',
       `INSERT INTO db.parts SELECT n, 0 ${numbers(2000)}`,
     );
-    await life.advance('1h');
-    const objects = await life.objects('tiles');
+    await clocked.advance('1h');
+    const objects = await clocked.objects('tiles');
     const upsert = (rows: string) =>
       `INSERT INTO db.parts ${rows} ON CONFLICT (id) DO UPDATE SET stock = stock + excluded.stock`;
     for (let round = 0; round < 45; round++) {
       await run(upsert(`VALUES (${1 + (round % 3)}, 1)`));
-      await life.advance('5m');
+      await clocked.advance('5m');
     }
-    expect((await life.objects('tiles')).filter((key) => !objects.includes(key))).toEqual([]);
+    expect((await clocked.objects('tiles')).filter((key) => !objects.includes(key))).toEqual([]);
     expect(await run('SELECT id, stock FROM db.parts WHERE stock > 0 ORDER BY id')).toBe(
       '1,15 2,15 3,15',
     );
-    await life.advance('1d');
-    expect((await life.objects('tiles')).filter((key) => !objects.includes(key))).not.toEqual([]);
+    await clocked.advance('1d');
+    expect((await clocked.objects('tiles')).filter((key) => !objects.includes(key))).not.toEqual(
+      [],
+    );
     expect(await run('SELECT count(*), sum(stock) FROM db.parts')).toBe('2000,45');
   });
 
@@ -199,7 +201,7 @@ describe('keys', () => {
       "SELECT sum(v) FROM db.keyed WHERE id IN (SELECT id FROM db.sites WHERE site = 'north')",
     ]) {
       expect(await run(sql)).toBe('3.0');
-      expect(await life.explain(sql)).toMatch(
+      expect(await clocked.explain(sql)).toMatch(
         /(Scan|Tile kernel) 1: .*pruned by id in \[(1, 2|2, 1)\]/,
       );
     }
@@ -242,7 +244,7 @@ describe('append-only tables', () => {
 
   test("an SDK's retry stores nothing twice, whereas a new call does", async () => {
     const record = {
-      Time: `${await life.now()}`,
+      Time: `${await clocked.now()}`,
       Dimensions: [{ Name: 'host', Value: 'b' }],
       MeasureName: 'metrics',
       MeasureValueType: 'MULTI' as const,
@@ -257,8 +259,8 @@ describe('append-only tables', () => {
       step: 'deserialize',
       priority: 'high',
     });
-    await life.server.write.send(command);
-    await life.server.write.send(command);
+    await clocked.server.write.send(command);
+    await clocked.server.write.send(command);
     expect(await count("log WHERE host = 'b'")).toBe('4');
   });
 
@@ -287,15 +289,15 @@ test('future rows leave the memory, and the present does not stay in their tile'
   );
   await expect(insert('300d')).rejects.toThrow('future_window');
   await run('ALTER TABLE db.forecast SET PROPERTIES future_window = 365d');
-  await life.advance('1s');
+  await clocked.advance('1s');
   for (let day = 1; day <= 3; day++) {
     await insert('300d');
-    await life.advance('1m');
-    await life.advance(day === 1 ? '11m' : '25h');
-    const objects = await life.rows('SHOW OBJECTS FROM db.forecast');
+    await clocked.advance('1m');
+    await clocked.advance(day === 1 ? '11m' : '25h');
+    const objects = await clocked.rows('SHOW OBJECTS FROM db.forecast');
     expect(objects.reduce((sum, object) => sum + Number(object[4]), 0)).toBe(2 * day);
   }
-  const objects = await life.rows('SHOW OBJECTS FROM db.forecast');
+  const objects = await clocked.rows('SHOW OBJECTS FROM db.forecast');
   const last = objects.filter(([tile]) => tile === objects.at(-1)![0]);
   const now = await run('SELECT now()');
   expect(last.filter(([, , oldest]) => oldest! < now)).toEqual([]);
@@ -319,10 +321,10 @@ test('old rows of a view’s source expire beside a future row, deletions and ho
       "INSERT INTO db.source VALUES (now(), 'kept', 1), (now(), 'faulty', 1)",
       "DELETE FROM db.source WHERE host = 'faulty'",
     );
-    await life.advance('1d');
+    await clocked.advance('1d');
   }
   const limit = await run('SELECT ago(7d)');
-  const objects = await life.rows('SHOW OBJECTS FROM db.source');
+  const objects = await clocked.rows('SHOW OBJECTS FROM db.source');
   isDone = true;
   await Promise.all(writing);
   expect(objects.filter(([, , oldest]) => oldest! < limit)).toEqual([]);
@@ -343,7 +345,7 @@ describe('limits', () => {
       'more than 1048576',
     );
     const short = new CreateTableCommand({ DatabaseName: 'db', TableName: 'k6' });
-    await expect(life.server.write.send(short)).rejects.toThrow('greater than or equal to 3');
+    await expect(clocked.server.write.send(short)).rejects.toThrow('greater than or equal to 3');
   });
 
   test('line protocol keeps reserved and foreign names apart, and old tables their writers', async () => {
@@ -375,7 +377,7 @@ describe('limits', () => {
 describe('round trips', () => {
   const TABLES = ['keyed', 'sites', 'log', 'forecast', 'wide', 'keyless'];
   const rowsIn = async (table: string) =>
-    (await life.rows(`SELECT * FROM ${table}`)).map((row) => JSON.stringify(row)).sort();
+    (await clocked.rows(`SELECT * FROM ${table}`)).map((row) => JSON.stringify(row)).sort();
   const expectCopy = async (database: string, table: string) => {
     expect(await rowsIn(`${database}.${table}`)).toEqual(await rowsIn(`db.${table}`));
     const describes = table === 'keyless' ? 'DESCRIBE' : 'SHOW CREATE TABLE';
@@ -399,8 +401,8 @@ describe('round trips', () => {
   });
 
   test.each(TABLES)('%s through Iceberg', async (table) => {
-    const loaded = await loadTable(life.server, `db.${table}`);
-    const names = (await life.rows(`DESCRIBE db.${table}`)).map(([name]) => name);
+    const loaded = await loadTable(clocked.server, `db.${table}`);
+    const names = (await clocked.rows(`DESCRIBE db.${table}`)).map(([name]) => name);
     const fields = loaded.metadata.schemas.at(-1)!.fields.map(({ name }) => name);
     expect(fields.filter((name) => !name.startsWith('ts_nano')).sort()).toEqual(names.sort());
     expect(`${rowCount(loaded)}`).toBe(await run(`SELECT count(*) FROM db.${table}`));
@@ -416,11 +418,11 @@ test('a view gets another aggregate, and keeps the bins that have expired from i
   );
   for (const days of ['30d', '2d']) {
     await run("INSERT INTO db.raw VALUES (now(), 'a', 1, 2)");
-    for (const by of ['1m', '1d', days, '1h']) await life.advance(by);
+    for (const by of ['1m', '1d', days, '1h']) await clocked.advance(by);
   }
   const sql = 'SELECT mean, top FROM db.days ORDER BY day';
   expect(await run(view(', max(w) AS top'), sql)).toBe('1.0, 1.0,2');
-  for (const by of ['1h', '30d', '1h']) await life.advance(by);
+  for (const by of ['1h', '30d', '1h']) await clocked.advance(by);
   expect(await run(sql)).toBe('1.0, 1.0,2');
   await expect(run(view(', min(w) AS top'))).rejects.toThrow('Only aggregates can be added');
 });

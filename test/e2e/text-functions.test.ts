@@ -1,12 +1,12 @@
 /** The functions that build and join strings. The results of `format` are those of Java. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { type Life, startLife } from '../support/life.ts';
+import { type ClockedServer, startClockedServer } from '../support/clocked-server.ts';
 
-let life: Life;
+let clocked: ClockedServer;
 beforeAll(async () => {
-  life = await startLife({ args: ['--in-memory'] });
+  clocked = await startClockedServer({ args: ['--in-memory'] });
 });
-afterAll(() => life?.server.dispose());
+afterAll(() => clocked?.server.dispose());
 
 const AT = "TIMESTAMP '2026-03-01 14:05:09.250'";
 const ROWS = "FROM (VALUES ('b', 1), ('a', 2), (NULL, 3), ('b', 4)) AS t (x, n)";
@@ -43,7 +43,7 @@ test.each([
   [`format('%s %s', ${AT}, DATE '2026-03-01')`, '2026-03-01T14:05:09.250 2026-03-01'],
   ['format(NULL, 1) IS NULL', 'true'],
 ])('SELECT %s', async (rest, expected) => {
-  expect((await life.rows(`SELECT ${rest}`)).join(' ')).toBe(expected);
+  expect((await clocked.rows(`SELECT ${rest}`)).join(' ')).toBe(expected);
 });
 
 test.each([
@@ -53,5 +53,5 @@ test.each([
   ["format('%99999999s', 1)", 'must not exceed 65536 characters'],
   [`listagg(x, x) WITHIN GROUP (ORDER BY n) ${ROWS}`, 'array_join'],
 ])('SELECT %s is refused', async (rest, message) => {
-  await expect(life.rows(`SELECT ${rest}`)).rejects.toThrow(message);
+  await expect(clocked.rows(`SELECT ${rest}`)).rejects.toThrow(message);
 });

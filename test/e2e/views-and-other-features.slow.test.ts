@@ -8,7 +8,12 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { callOperation } from '../../src/cli/call-operation.ts';
 import { ShellSchema } from '../../src/cli/shell/schema.ts';
 import { mistakeIn, proposalsAt } from '../../src/query/edit/api.ts';
-import { type Life, point, retention, startLife } from '../support/life.ts';
+import {
+  type ClockedServer,
+  point,
+  retention,
+  startClockedServer,
+} from '../support/clocked-server.ts';
 import { compressed, readRequestOf } from '../support/messages.ts';
 import { rowsOf } from '../support/rows.ts';
 import { makeDataDir, runCommand, startTessera } from '../support/tessera.ts';
@@ -19,49 +24,51 @@ const HOURLY = `SELECT bin(time, 1h) AS hour, host, sum(${VALUE}) AS total, avg(
   FROM life.raw WHERE host <> 'secret' GROUP BY 1, 2`;
 const VIEWS = ['hourly', 'plain'];
 
-let life: Life;
+let clocked: ClockedServer;
 let folder: string;
 let firstMs: number;
 
-const tessera = (...args: string[]) => runCommand([...args, '--data', life.server.dataDir]);
-const all = (table: string) => life.rows(`SELECT * FROM ${table} ORDER BY 1, 2`);
+const tessera = (...args: string[]) => runCommand([...args, '--data', clocked.server.dataDir]);
+const all = (table: string) => clocked.rows(`SELECT * FROM ${table} ORDER BY 1, 2`);
 const expected = () => all(`(${HOURLY})`);
 
 async function send(path: string, init: RequestInit = {}) {
-  const { url, accessKeyId, secretAccessKey } = life.server;
+  const { url, accessKeyId, secretAccessKey } = clocked.server;
   const headers = { ...init.headers, authorization: `Bearer ${accessKeyId}:${secretAccessKey}` };
   const response = await fetch(url + path, { ...init, headers });
   return { status: response.status, text: await response.text() };
 }
 
-function settings(credentials: { accessKeyId: string; secretAccessKey: string } = life.server) {
+function settings(credentials: { accessKeyId: string; secretAccessKey: string } = clocked.server) {
   const { accessKeyId, secretAccessKey } = credentials;
   const key = { accessKeyId, secretAccessKey };
-  return { endpoint: life.server.url, region: 'us-east-1', credentials: key, maxAttempts: 1 };
+  return { endpoint: clocked.server.url, region: 'us-east-1', credentials: key, maxAttempts: 1 };
 }
 
 /** Four stored hours of two hosts, and one current row. */
 beforeAll(async () => {
   folder = await makeDataDir();
-  life = await startLife({ args: ['--backup', join(folder, 'backup'), '--query-workers', '1'] });
+  clocked = await startClockedServer({
+    args: ['--backup', join(folder, 'backup'), '--query-workers', '1'],
+  });
   const late = { MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true } };
-  await life.createTable('raw', { ...retention(1, 30), ...late });
-  firstMs = (Math.floor((await life.now()) / HOUR_MS) - 8) * HOUR_MS;
+  await clocked.createTable('raw', { ...retention(1, 30), ...late });
+  firstMs = (Math.floor((await clocked.now()) / HOUR_MS) - 8) * HOUR_MS;
   const records = Array.from({ length: 8 }, (_, step) =>
     ['1', '2', 'secret'].map((host) => point(host, firstMs + (step * HOUR_MS) / 2, step)),
   );
-  await life.write('raw', records.flat());
-  await life.rows(`CREATE MATERIALIZED VIEW life.hourly AS ${HOURLY}`);
-  await life.rows(`CREATE MATERIALIZED VIEW life.ratios AS
+  await clocked.write('raw', records.flat());
+  await clocked.rows(`CREATE MATERIALIZED VIEW life.hourly AS ${HOURLY}`);
+  await clocked.rows(`CREATE MATERIALIZED VIEW life.ratios AS
     SELECT bin(time, 1h), min(${VALUE}) / 0e0 AS ratio FROM life.raw GROUP BY 1`);
-  await life.rows(`CREATE VIEW life.plain AS ${HOURLY}`);
-  await life.advance('11m');
-  await life.write('raw', [point('1', await life.now(), 100)]);
-  await mkdir(join(life.server.dataDir, 'buckets', 'files'), { recursive: true });
+  await clocked.rows(`CREATE VIEW life.plain AS ${HOURLY}`);
+  await clocked.advance('11m');
+  await clocked.write('raw', [point('1', await clocked.now(), 100)]);
+  await mkdir(join(clocked.server.dataDir, 'buckets', 'files'), { recursive: true });
 });
 
 afterAll(async () => {
-  await life?.server.dispose();
+  await clocked?.server.dispose();
   await rm(folder, { recursive: true, force: true });
 });
 
@@ -134,22 +141,22 @@ describe('policies', () => {
   });
 
   test('a condition on a materialized view never sees the rows that it leaves out', async () => {
-    await life.write('raw', [point('secret', await life.now(), 1)]);
-    await life.rows(`CREATE MATERIALIZED VIEW life.large AS
+    await clocked.write('raw', [point('secret', await clocked.now(), 1)]);
+    await clocked.rows(`CREATE MATERIALIZED VIEW life.large AS
       SELECT bin(time, 1h) AS hour, host FROM life.raw GROUP BY 1, 2 HAVING max(${VALUE}) > 50`);
     await allow('Select hourly', 'Select large');
     for (const view of ['hourly', 'large']) {
       const sql = `SELECT DISTINCT host FROM life.${view} WHERE CAST(host AS bigint) = 1`;
       expect.soft(await refusalOf(sql), view).toBe('[["1"]]');
     }
-    await life.rows('DROP MATERIALIZED VIEW life.large');
+    await clocked.rows('DROP MATERIALIZED VIEW life.large');
   });
 
   test('deleted tables and views are listed only for those who may see them', async () => {
-    await life.rows(`CREATE MATERIALIZED VIEW life.gone AS ${HOURLY}`);
-    await life.rows('DROP MATERIALIZED VIEW life.gone');
+    await clocked.rows(`CREATE MATERIALIZED VIEW life.gone AS ${HOURLY}`);
+    await clocked.rows('DROP MATERIALIZED VIEW life.gone');
     const sql = 'SELECT table_name, kind FROM system.metadata.deleted_tables';
-    expect(await life.rows(sql)).toContainEqual(['gone', 'materialized view']);
+    expect(await clocked.rows(sql)).toContainEqual(['gone', 'materialized view']);
     await allow('SelectValues', 'Select raw');
     expect(await asUser(sql)).toEqual([]);
     await allow('SelectValues', 'DescribeTable gone');
@@ -172,7 +179,7 @@ describe('policies', () => {
 
 describe('backups', () => {
   async function restore(...flags: string[]) {
-    await expect.poll(() => life.metric('tessera_backup_lag_seconds')).toBe(0);
+    await expect.poll(() => clocked.metric('tessera_backup_lag_seconds')).toBe(0);
     const args = ['backup', 'restore', join(folder, 'backup'), ...flags];
     return await (flags.includes('--into') ? runCommand(args) : tessera(...args));
   }
@@ -186,7 +193,7 @@ describe('backups', () => {
     for (const part of ['log', 'objects']) {
       expect(await runCommand(['inspect', part, dataDir]), part).toMatchObject({ code: 0 });
     }
-    const server = await startTessera({ dataDir, key: life.server });
+    const server = await startTessera({ dataDir, key: clocked.server });
     try {
       await rowsOf(server.query, "DELETE FROM life.raw WHERE host = '2'");
       const left = (await expected()).filter(([, host]) => host !== '2');
@@ -205,21 +212,21 @@ describe('backups', () => {
     expect(code, stderr).toBe(0);
     expect(stdout).toMatch(/life.hourly was a materialized view.* those from 20.* may be missing/);
     expect(stdout).toContain('life.plain was a view, which has no rows to restore');
-    expect((await life.rows('SHOW TABLES FROM before')).flat()).toEqual([
+    expect((await clocked.rows('SHOW TABLES FROM before')).flat()).toEqual([
       'hourly',
       'ratios',
       'raw',
     ]);
     const bins = await all('(SELECT time, host, total, mean FROM before.hourly)');
     expect(bins).toEqual((await expected()).slice(0, 8));
-    const marks = await life.rows('SELECT non_finite FROM before.ratios ORDER BY time');
+    const marks = await clocked.rows('SELECT non_finite FROM before.ratios ORDER BY time');
     expect(marks.flat()).toEqual(['.n', '.+', '.+', '.+']);
     for (const table of ['hourly', 'ratios']) {
-      const [[create] = []] = await life.rows(`SHOW CREATE TABLE before.${table}`);
-      await life.rows(String(create).replace(table, `${table}_copy`));
+      const [[create] = []] = await clocked.rows(`SHOW CREATE TABLE before.${table}`);
+      await clocked.rows(String(create).replace(table, `${table}_copy`));
     }
-    await life.rows("INSERT INTO before.hourly (time, host, total) VALUES (now(), '3', 1)");
-    expect(await life.rows("DELETE FROM before.hourly WHERE host <> '2'")).toEqual([['5']]);
+    await clocked.rows("INSERT INTO before.hourly (time, host, total) VALUES (now(), '3', 1)");
+    expect(await clocked.rows("DELETE FROM before.hourly WHERE host <> '2'")).toEqual([['5']]);
   });
 
   test('a plain view alone is refused', async () => {
@@ -245,18 +252,20 @@ describe('reading', () => {
 
   test.each(VIEWS)('UNLOAD writes the current rows of life.%s', async (view) => {
     const sql = `UNLOAD (SELECT * FROM life.${view}) TO 's3://files/${view}' WITH (format = 'CSV')`;
-    expect((await life.rows(sql))[0]?.[0]).toBe('9');
+    expect((await clocked.rows(sql))[0]?.[0]).toBe('9');
   });
 
   test("the shell completes and checks a view's columns", async () => {
-    await life.rows("CREATE VIEW life.lists AS SELECT ARRAY[1] AS list, 1h AS span, 'a' AS text");
-    const schema = new ShellSchema((sql) => life.rows(sql) as Promise<string[][]>);
+    await clocked.rows(
+      "CREATE VIEW life.lists AS SELECT ARRAY[1] AS list, 1h AS span, 'a' AS text",
+    );
+    const schema = new ShellSchema((sql) => clocked.rows(sql) as Promise<string[][]>);
     const sql = 'SELECT * FROM life.hourly WHERE to';
     const found = await schema.known(() => proposalsAt(sql, sql.length, schema));
     expect(JSON.stringify(found)).toContain('"total"');
     const valid = "SELECT list[1] + 1, now() - span, text || 'b' FROM life.lists";
     expect(await schema.known(() => mistakeIn(valid, schema.lookup))).toBeUndefined();
-    await life.rows('DROP VIEW life.lists');
+    await clocked.rows('DROP VIEW life.lists');
   });
 
   test('Prometheus remote read refuses a view', async () => {
@@ -274,11 +283,11 @@ describe('reading', () => {
 
   test('a repeated small query, which request threads may run, sees every write', async () => {
     for (let total = 1; total <= 12; total++) {
-      await life.write('raw', [point('9', firstMs + total, 1)]);
-      if (total === 6) await life.advance('11m');
+      await clocked.write('raw', [point('9', firstMs + total, 1)]);
+      if (total === 6) await clocked.advance('11m');
       for (const view of VIEWS) {
         const sql = `SELECT total FROM life.${view} WHERE host = '9' AND hour = from_milliseconds(${firstMs})`;
-        const results = await Promise.all([life.rows(sql), life.rows(sql)]);
+        const results = await Promise.all([clocked.rows(sql), clocked.rows(sql)]);
         expect(results.flat(2)).toEqual([`${total}`, `${total}`]);
       }
     }
@@ -308,21 +317,21 @@ describe('writing', () => {
 
   test.each(VIEWS)('a scheduled query can read life.%s', async (view) => {
     const target = `from_${view}`;
-    await life.createTable(target, retention(24, 30));
-    const { Arn } = await life.server.query.send(schedule(view, target));
-    const run = { ScheduledQueryArn: Arn, InvocationTime: new Date((await life.now()) + 1000) };
-    await life.server.query.send(new query.ExecuteScheduledQueryCommand(run));
-    await life.advance('1s');
+    await clocked.createTable(target, retention(24, 30));
+    const { Arn } = await clocked.server.query.send(schedule(view, target));
+    const run = { ScheduledQueryArn: Arn, InvocationTime: new Date((await clocked.now()) + 1000) };
+    await clocked.server.query.send(new query.ExecuteScheduledQueryCommand(run));
+    await clocked.advance('1s');
     const totals = (await expected()).map((row) => row.slice(0, 3));
     await expect
-      .poll(() => life.rows(`SELECT count(*) FROM life.${target}`))
+      .poll(() => clocked.rows(`SELECT count(*) FROM life.${target}`))
       .toEqual([[`${totals.length}`]]);
     expect(await all(`(SELECT time, host, ${VALUE} FROM life.${target})`)).toEqual(totals);
   });
 
   test.each(VIEWS)('nothing can write to life.%s', async (view) => {
     const refusal = `life.${view} is a view`;
-    await expect(life.server.query.send(schedule('hourly', view))).rejects.toThrow(refusal);
+    await expect(clocked.server.query.send(schedule('hourly', view))).rejects.toThrow(refusal);
     const load = new write.CreateBatchLoadTaskCommand({
       TargetDatabaseName: 'life',
       TargetTableName: view,
@@ -332,7 +341,7 @@ describe('writing', () => {
       },
       ReportConfiguration: { ReportS3Configuration: { BucketName: 'files' } },
     });
-    await expect(life.server.write.send(load)).rejects.toThrow(refusal);
+    await expect(clocked.server.write.send(load)).rejects.toThrow(refusal);
     const line = await send(`/write?db=life/${view}`, {
       method: 'POST',
       body: 'm,host=1 total=1i',
@@ -346,9 +355,9 @@ describe('writing', () => {
 });
 
 test('tessera import timestream copies the tables, and names the views', async () => {
-  const target = await startTessera({ key: life.server, args: ['--auth', 'none'] });
+  const target = await startTessera({ key: clocked.server, args: ['--auth', 'none'] });
   try {
-    const { accessKeyId, secretAccessKey, url } = life.server;
+    const { accessKeyId, secretAccessKey, url } = clocked.server;
     const sides = ['--source', url, '--endpoint', target.url, '--work', join(folder, 'work')];
     const { code, stderr } = await runCommand(
       ['import', 'timestream', ...sides, '--only', 'life.raw,life.hourly'],
@@ -367,18 +376,18 @@ test('tessera import timestream copies the tables, and names the views', async (
 test('a database is given away with its views, unless one connects it with another', async () => {
   const give = (DatabaseName: string) => {
     const body = JSON.stringify({ DatabaseName, AccountId: '123456789012' });
-    return callOperation(life.server.write, 'GiveDatabase', Buffer.from(body));
+    return callOperation(clocked.server.write, 'GiveDatabase', Buffer.from(body));
   };
-  await life.rows('CREATE SCHEMA other');
-  await life.rows(`CREATE MATERIALIZED VIEW other.hourly AS ${HOURLY}`);
+  await clocked.rows('CREATE SCHEMA other');
+  await clocked.rows(`CREATE MATERIALIZED VIEW other.hourly AS ${HOURLY}`);
   for (const database of ['life', 'other']) {
     await expect(give(database)).rejects.toThrow('with another database: other.hourly');
   }
-  await life.rows('DROP MATERIALIZED VIEW other.hourly');
-  await life.rows("DELETE FROM life.raw WHERE host = '2'");
+  await clocked.rows('DROP MATERIALIZED VIEW other.hourly');
+  await clocked.rows("DELETE FROM life.raw WHERE host = '2'");
   await give('life');
-  await expect(life.rows('UNDELETE TABLE other.hourly')).rejects.toThrow('another account');
+  await expect(clocked.rows('UNDELETE TABLE other.hourly')).rejects.toThrow('another account');
   await expect(all('life.hourly')).rejects.toThrow("database 'life' not found");
   // A refresh that was running when the owner changed fails, and is retried a second later.
-  await expect.poll(() => life.metric('tessera_views_stale')).toBe(0);
+  await expect.poll(() => clocked.metric('tessera_views_stale')).toBe(0);
 });

@@ -6,7 +6,13 @@
 import { rm } from 'node:fs/promises';
 import { expect, test } from 'vitest';
 import { scaled } from '../harness/scale.ts';
-import { createDatabase, type Life, point, retention, startLife } from '../support/life.ts';
+import {
+  type ClockedServer,
+  createDatabase,
+  point,
+  retention,
+  startClockedServer,
+} from '../support/clocked-server.ts';
 import { seededRandom } from '../support/seeded-random.ts';
 import { makeDataDir } from '../support/tessera.ts';
 import { testSeed } from '../support/test-seed.ts';
@@ -30,7 +36,7 @@ class Run {
   readonly #startMs: number;
   readonly #dataDir: string;
   readonly #rows = new Map<string, Row>();
-  #life!: Life;
+  #clocked!: ClockedServer;
   #nowMs = 0;
   #version = 1;
 
@@ -60,50 +66,50 @@ class Run {
       }
       for (const by of ['5d', '11m']) await this.#advance(by);
       await this.#check(STEPS);
-      const tiles = await this.#life.rows('SHOW TILES FROM life.raw');
+      const tiles = await this.#clocked.rows('SHOW TILES FROM life.raw');
       expect(tiles.filter((tile) => tile[7] !== '0' || tile[10] !== '0')).toEqual([]);
-      expect(await this.#life.metric('tessera_views_stale')).toBe(0);
-      const log = this.#life.server.log().split('\n');
+      expect(await this.#clocked.metric('tessera_views_stale')).toBe(0);
+      const log = this.#clocked.server.log().split('\n');
       expect(log.filter((line) => line.includes('materialized view failed'))).toEqual([]);
-      expect(await this.#life.metric('tessera_view_refresh_failures_total')).toBe(0);
+      expect(await this.#clocked.metric('tessera_view_refresh_failures_total')).toBe(0);
     } finally {
-      await this.#life.server.kill();
+      await this.#clocked.server.kill();
     }
   }
 
   async #start(): Promise<void> {
     const args = ['--query-workers', '1', '--resident-tiles', '4'];
-    this.#life = await startLife({ tileRows: 100, dataDir: this.#dataDir, args });
+    this.#clocked = await startClockedServer({ tileRows: 100, dataDir: this.#dataDir, args });
   }
 
   async #create(): Promise<void> {
-    const life = this.#life;
-    await createDatabase(life.server);
+    const clocked = this.#clocked;
+    await createDatabase(clocked.server);
     const late = { MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true } };
-    await life.createTable('raw', { ...retention(1, 1), ...late });
+    await clocked.createTable('raw', { ...retention(1, 1), ...late });
     // The time of day decides how rows fall into bins and tiles, so it is a part of the seed.
-    await this.#advance(`${DAY_MS - ((await life.now()) % DAY_MS) + this.#startMs}ms`);
+    await this.#advance(`${DAY_MS - ((await clocked.now()) % DAY_MS) + this.#startMs}ms`);
     await this.#write(3 * HOUR_MS, 40);
-    await life.rows(`CREATE MATERIALIZED VIEW life.short AS
+    await clocked.rows(`CREATE MATERIALIZED VIEW life.short AS
       SELECT bin(time, 2h) AS start, host, sum(${VALUE}) AS total, count(*) AS n FROM life.raw GROUP BY 1, 2`);
-    await life.rows(`CREATE MATERIALIZED VIEW life.long AS
+    await clocked.rows(`CREATE MATERIALIZED VIEW life.long AS
       SELECT bin(start, 6h) AS start, host, sum(total) AS total, sum(n) AS n FROM life.short GROUP BY 1, 2`);
     // Both views begin with the first bin that was complete when they were created.
     await this.#advance('7h');
   }
 
   async #advance(by: string): Promise<void> {
-    await this.#life.advance(by);
-    this.#nowMs = await this.#life.now();
+    await this.#clocked.advance(by);
+    this.#nowMs = await this.#clocked.now();
   }
 
   /** The mutation leaves a refresh due or running when the server is killed. */
   async #crash(): Promise<void> {
     await this.#write(RETENTION_MS, 30);
     await this.#mutate();
-    await this.#life.server.kill();
+    await this.#clocked.server.kill();
     await this.#start();
-    const behindMs = this.#nowMs - (await this.#life.now());
+    const behindMs = this.#nowMs - (await this.#clocked.now());
     await this.#advance(`${Math.max(1, Math.ceil(behindMs / 1000))}s`);
   }
 
@@ -120,7 +126,7 @@ class Run {
       rows.set(`${host} ${timeMs}`, { host, timeMs, value: this.#random.integer(1000) });
     }
     const version = ++this.#version;
-    await this.#life.write(
+    await this.#clocked.write(
       'raw',
       [...rows.values()].map((row) => point(row.host, row.timeMs, row.value, version)),
     );
@@ -139,18 +145,18 @@ class Run {
       ([, row]) => row.host === host && row.timeMs >= fromMs && row.timeMs < untilMs,
     );
     if (this.#random.integer(3) === 0) {
-      await this.#life.rows(`UPDATE life.raw SET ${VALUE} = ${VALUE} + 7 ${where}`);
+      await this.#clocked.rows(`UPDATE life.raw SET ${VALUE} = ${VALUE} + 7 ${where}`);
       for (const [key, row] of matched) this.#rows.set(key, { ...row, value: row.value + 7 });
       return;
     }
-    const [[count, id] = []] = await this.#life.rows(
+    const [[count, id] = []] = await this.#clocked.rows(
       `DELETE FROM life.raw ${where} RETURNING mutation_id`,
     );
     expect(Number(count)).toBe(matched.filter(([, row]) => row.timeMs >= visibleMs).length);
     for (const [key] of matched) this.#rows.delete(key);
     if (matched.length === 0 || this.#random.integer(2) === 0) return;
     await this.#check(0);
-    await this.#life.rows(`UNDELETE FROM life.raw MUTATION '${id}'`);
+    await this.#clocked.rows(`UNDELETE FROM life.raw MUTATION '${id}'`);
     for (const [key, row] of matched) this.#rows.set(key, row);
   }
 
@@ -166,7 +172,7 @@ class Run {
         const [total, count] = bins.get(`${startMs},${host}`) ?? [0, 0];
         if (startMs >= fromMs) bins.set(`${startMs},${host}`, [total + value, count + 1]);
       }
-      const found = await this.#life.rows(
+      const found = await this.#clocked.rows(
         `SELECT to_milliseconds(start), host, total, n FROM life.${view} WHERE start >= from_milliseconds(${fromMs})`,
       );
       expect(found.map(String).sort(), `${view} after step ${step}`).toEqual(

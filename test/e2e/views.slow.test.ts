@@ -1,71 +1,76 @@
 /** Plain and materialized views, through a real server. */
 import { type _Record, DeleteTableCommand } from '@aws-sdk/client-timestream-write';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { type Life, point, retention, startLife } from '../support/life.ts';
+import {
+  type ClockedServer,
+  point,
+  retention,
+  startClockedServer,
+} from '../support/clocked-server.ts';
 
 const HOUR_MS = 3_600_000;
 const LATE = { MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true } };
 const VALUE = 'measure_value::bigint';
 
-let life: Life;
+let clocked: ClockedServer;
 
 const at = (ms: number) => `from_milliseconds(${ms})`;
-const refreshedBins = () => life.metric('tessera_view_bins_refreshed_total');
+const refreshedBins = () => clocked.metric('tessera_view_bins_refreshed_total');
 const hourly = (table: string) =>
   `SELECT bin(time, 1h) AS hour, host, sum(${VALUE}) AS total, count(*) AS n FROM life.${table} GROUP BY hour, 2`;
 
 /** Writes three hosts every ten minutes, and seals them. Resolves with the first hour. */
 async function history(table: string, hours: number, days = 30): Promise<number> {
-  await life.createTable(table, { ...retention(1, days), ...LATE });
-  const firstMs = (Math.floor((await life.now()) / HOUR_MS) - hours - 2) * HOUR_MS;
+  await clocked.createTable(table, { ...retention(1, days), ...LATE });
+  const firstMs = (Math.floor((await clocked.now()) / HOUR_MS) - hours - 2) * HOUR_MS;
   const times = Array.from({ length: hours * 6 }, (_, step) => firstMs + step * 600_000);
-  await life.write(
+  await clocked.write(
     table,
     times.flatMap((ms, step) => ['a', 'b', 'c'].map((host) => point(host, ms, step))),
   );
-  await life.advance('11m');
+  await clocked.advance('11m');
   return firstMs;
 }
 
 async function expectSame(view: string, query: string, order = '1, 2'): Promise<void> {
-  const expected = await life.rows(`SELECT * FROM (${query}) ORDER BY ${order}`);
+  const expected = await clocked.rows(`SELECT * FROM (${query}) ORDER BY ${order}`);
   expect(expected.length).toBeGreaterThan(0);
-  expect(await life.rows(`SELECT * FROM life.${view} ORDER BY ${order}`)).toEqual(expected);
+  expect(await clocked.rows(`SELECT * FROM life.${view} ORDER BY ${order}`)).toEqual(expected);
 }
 
 async function storedRows(view: string): Promise<number> {
-  const tiles = await life.rows(`SHOW TILES FROM life.${view}`);
+  const tiles = await clocked.rows(`SHOW TILES FROM life.${view}`);
   return tiles.reduce((sum, row) => sum + Number(row[10]), 0);
 }
 
 beforeAll(async () => {
-  life = await startLife({ tileRows: 400 });
+  clocked = await startClockedServer({ tileRows: 400 });
 });
 
-afterAll(() => life?.server.dispose());
+afterAll(() => clocked?.server.dispose());
 
 describe('a materialized view', () => {
   let firstMs: number;
 
   beforeAll(async () => {
     firstMs = await history('raw', 48);
-    await life.rows(
+    await clocked.rows(
       `CREATE MATERIALIZED VIEW life.hourly COMMENT 'Sums' WITH (retention = 400d) AS ${hourly('raw')}`,
     );
   });
 
   test('is right at once, and is backfilled in the background', async () => {
     await expectSame('hourly', hourly('raw'));
-    await life.advance('11m');
+    await clocked.advance('11m');
     expect(await storedRows('hourly')).toBe(48 * 3);
     await expectSame('hourly', hourly('raw'));
     const state =
       "SELECT stale_bins, progress FROM system.metadata.materialized_views WHERE name = 'hourly'";
-    expect(await life.rows(state)).toEqual([['0', '1.0']]);
+    expect(await clocked.rows(state)).toEqual([['0', '1.0']]);
   });
 
   test('reads no row of the source for stored bins', async () => {
-    const plan = await life.explain(
+    const plan = await clocked.explain(
       `SELECT * FROM life.hourly WHERE hour < ${at(firstMs + 40 * HOUR_MS)}`,
     );
     expect(plan).toContain('"life"."hourly"');
@@ -74,12 +79,12 @@ describe('a materialized view', () => {
 
   test('shows late rows immediately, and recomputes only their bins', async () => {
     const before = await refreshedBins();
-    await life.write('raw', [
+    await clocked.write('raw', [
       point('d', firstMs + HOUR_MS + 1, 5),
       point('a', firstMs + 5 * HOUR_MS, 99, 2),
     ]);
     await expectSame('hourly', hourly('raw'));
-    await life.advance('11m');
+    await clocked.advance('11m');
     expect((await refreshedBins()) - before).toBe(2);
     await expectSame('hourly', hourly('raw'));
   });
@@ -93,45 +98,45 @@ describe('a materialized view', () => {
       `DELETE FROM life.raw WHERE ${hour} PERMANENTLY`,
     ]) {
       const before = await refreshedBins();
-      await life.rows(sql);
+      await clocked.rows(sql);
       await expectSame('hourly', hourly('raw'));
-      await life.advance('1s');
+      await clocked.advance('1s');
       expect((await refreshedBins()) - before, sql).toBe(1);
       await expectSame('hourly', hourly('raw'));
     }
-    expect(await life.rows('SHOW MUTATIONS FROM life.hourly')).toEqual([]);
+    expect(await clocked.rows('SHOW MUTATIONS FROM life.hourly')).toEqual([]);
   });
 
   test('describes itself', async () => {
-    expect(await life.rows('DESCRIBE life.hourly')).toEqual([
+    expect(await clocked.rows('DESCRIBE life.hourly')).toEqual([
       ['hour', 'timestamp', 'TIMESTAMP'],
       ['host', 'varchar', 'DIMENSION'],
       ['total', 'bigint', 'MULTI'],
       ['n', 'bigint', 'MULTI'],
     ]);
-    expect(await life.rows('SHOW MEASURES FROM life.hourly')).toEqual([]);
-    const [[text] = []] = await life.rows('SHOW CREATE MATERIALIZED VIEW life.hourly');
-    await life.rows(String(text).replace('"hourly"', 'copy'));
-    const [[again] = []] = await life.rows('SHOW CREATE MATERIALIZED VIEW life.copy');
+    expect(await clocked.rows('SHOW MEASURES FROM life.hourly')).toEqual([]);
+    const [[text] = []] = await clocked.rows('SHOW CREATE MATERIALIZED VIEW life.hourly');
+    await clocked.rows(String(text).replace('"hourly"', 'copy'));
+    const [[again] = []] = await clocked.rows('SHOW CREATE MATERIALIZED VIEW life.copy');
     expect(again).toBe(String(text).replace('"hourly"', '"copy"'));
-    await life.rows('DROP MATERIALIZED VIEW life.copy');
+    await clocked.rows('DROP MATERIALIZED VIEW life.copy');
   });
 
   test('catches up after it was dropped and restored', async () => {
-    await life.rows('DROP MATERIALIZED VIEW life.hourly');
-    await life.rows("DELETE FROM life.raw WHERE host = 'c'");
-    await life.advance('1s');
-    await life.rows('UNDELETE TABLE life.hourly');
+    await clocked.rows('DROP MATERIALIZED VIEW life.hourly');
+    await clocked.rows("DELETE FROM life.raw WHERE host = 'c'");
+    await clocked.advance('1s');
+    await clocked.rows('UNDELETE TABLE life.hourly');
     await expectSame('hourly', hourly('raw'));
-    await life.advance('1s');
+    await clocked.advance('1s');
     await expectSame('hourly', hourly('raw'));
   });
 
   test('cannot be broken by a write, or by a change of its source', async () => {
-    const record = point('a', await life.now(), 1);
-    await expect(life.write('hourly', [record])).rejects.toThrow('is a view');
+    const record = point('a', await clocked.now(), 1);
+    await expect(clocked.write('hourly', [record])).rejects.toThrow('is a view');
     const remove = new DeleteTableCommand({ DatabaseName: 'life', TableName: 'raw' });
-    await expect(life.server.write.send(remove)).rejects.toThrow('depend on it: life.hourly');
+    await expect(clocked.server.write.send(remove)).rejects.toThrow('depend on it: life.hourly');
     for (const [sql, message] of [
       ['ALTER TABLE life.raw RENAME TO other', 'depend on it'],
       ['ALTER TABLE life.raw RENAME COLUMN host TO machine', 'depend on it'],
@@ -147,19 +152,19 @@ describe('a materialized view', () => {
         'Drop it first',
       ],
     ] as const) {
-      await expect(life.rows(sql), sql).rejects.toThrow(message);
+      await expect(clocked.rows(sql), sql).rejects.toThrow(message);
     }
   });
 
   test('ignores a later column that would change the meaning of its query', async () => {
-    await life.rows(
+    await clocked.rows(
       `CREATE MATERIALIZED VIEW life.hosts AS ${hourly('raw').replace('host', 'HOST')}`,
     );
     const Dimensions = [
       { Name: 'host', Value: 'a' },
       { Name: 'HOST', Value: 'z' },
     ];
-    await life.write('raw', [{ ...point('a', await life.now(), 1), Dimensions }]);
+    await clocked.write('raw', [{ ...point('a', await clocked.now(), 1), Dimensions }]);
     await expectSame('hosts', hourly('raw'));
   });
 
@@ -197,7 +202,7 @@ describe('a materialized view', () => {
     ],
     ['SELECT bin(time, 1h) FROM (SELECT * FROM life.raw) GROUP BY 1', 'one SELECT from one table'],
   ])('is refused for %s', async (query, message) => {
-    await expect(life.rows(`CREATE MATERIALIZED VIEW life.wrong AS ${query}`)).rejects.toThrow(
+    await expect(clocked.rows(`CREATE MATERIALIZED VIEW life.wrong AS ${query}`)).rejects.toThrow(
       message,
     );
   });
@@ -216,13 +221,13 @@ test('a materialized view stores every kind of value unchanged', async () => {
   const keys = 'SELECT bin(time, 1h), host FROM life.kinds GROUP BY 1, 2';
   const views = Object.entries({ all_kinds: query, nulls: empty, keys });
   for (const [name, sql] of views)
-    await life.rows(`CREATE MATERIALIZED VIEW life.${name} AS ${sql}`);
-  await life.advance('11m');
+    await clocked.rows(`CREATE MATERIALIZED VIEW life.${name} AS ${sql}`);
+  await clocked.advance('11m');
   for (const [name, sql] of views) {
     expect(await storedRows(name)).toBeGreaterThan(0);
     await expectSame(name, sql, name === 'all_kinds' ? '1, 3, 4, 5, 6' : '1, 2');
   }
-  const ratios = await life.rows('SELECT DISTINCT ratio FROM life.all_kinds');
+  const ratios = await clocked.rows('SELECT DISTINCT ratio FROM life.all_kinds');
   expect(ratios.flat().sort()).toEqual(['-Infinity', 'Infinity', 'NaN']);
 });
 
@@ -230,113 +235,118 @@ test('a bin that cannot be stored stays right, and keeps its source rows from ex
   await history('long', 2, 1);
   const query =
     "SELECT bin(time, 1h), rpad('', 3000, 'x') || min(host) AS text FROM life.long GROUP BY 1";
-  await life.rows(`CREATE MATERIALIZED VIEW life.too_long AS ${query}`);
-  const expected = await life.rows(`${query} ORDER BY 1`);
-  await life.advance('4d');
-  expect(await life.metric('tessera_view_refresh_failures_total')).toBeGreaterThan(0);
-  expect(life.server.log()).toContain('a string of more than 2048 bytes');
-  expect(await life.rows('SELECT * FROM life.too_long ORDER BY 1')).toEqual(expected);
-  await life.rows('DROP MATERIALIZED VIEW life.too_long');
-  for (const by of ['25h', '1s']) await life.advance(by);
+  await clocked.rows(`CREATE MATERIALIZED VIEW life.too_long AS ${query}`);
+  const expected = await clocked.rows(`${query} ORDER BY 1`);
+  await clocked.advance('4d');
+  expect(await clocked.metric('tessera_view_refresh_failures_total')).toBeGreaterThan(0);
+  expect(clocked.server.log()).toContain('a string of more than 2048 bytes');
+  expect(await clocked.rows('SELECT * FROM life.too_long ORDER BY 1')).toEqual(expected);
+  await clocked.rows('DROP MATERIALIZED VIEW life.too_long');
+  for (const by of ['25h', '1s']) await clocked.advance(by);
   expect(await storedRows('long')).toBe(0);
 });
 
 test('a materialized view has a retention of its own, for stored and live bins alike', async () => {
   await history('week', 70);
-  await life.rows(`CREATE MATERIALIZED VIEW life.recent AS ${hourly('week')}`);
-  await life.rows(
+  await clocked.rows(`CREATE MATERIALIZED VIEW life.recent AS ${hourly('week')}`);
+  await clocked.rows(
     'ALTER MATERIALIZED VIEW life.recent SET PROPERTIES memory_retention = 1h, magnetic_retention = 1d',
   );
   for (const _ of ['live', 'stored']) {
     await expectSame('recent', `SELECT * FROM (${hourly('week')}) WHERE hour >= ago(25h)`);
-    await life.advance('11m');
+    await clocked.advance('11m');
   }
 });
 
 test('a materialized view outlives its source rows, whose bins can then be changed', async () => {
   await history('short', 10, 1);
-  await life.rows(`CREATE MATERIALIZED VIEW life.kept AS ${hourly('short')}`);
-  const expected = await life.rows(`${hourly('short')} ORDER BY 1, 2`);
+  await clocked.rows(`CREATE MATERIALIZED VIEW life.kept AS ${hourly('short')}`);
+  const expected = await clocked.rows(`${hourly('short')} ORDER BY 1, 2`);
   for (const by of ['20h', '3d']) {
-    await life.advance(by);
-    expect(await life.rows('SELECT * FROM life.kept ORDER BY 1, 2')).toEqual(expected);
+    await clocked.advance(by);
+    expect(await clocked.rows('SELECT * FROM life.kept ORDER BY 1, 2')).toEqual(expected);
   }
   expect(await storedRows('short')).toBe(0);
-  const [[finalBefore] = []] = await life.rows(
+  const [[finalBefore] = []] = await clocked.rows(
     "SELECT final_before FROM system.metadata.materialized_views WHERE name = 'kept'",
   );
   const erase = `DELETE FROM life.kept WHERE host = 'a' AND time < '${finalBefore}' PERMANENTLY`;
-  expect(await life.rows(erase)).toEqual([['10']]);
+  expect(await clocked.rows(erase)).toEqual([['10']]);
   const others = expected.filter(([, host]) => host !== 'a');
-  expect(await life.rows('SELECT * FROM life.kept ORDER BY 1, 2')).toEqual(others);
+  expect(await clocked.rows('SELECT * FROM life.kept ORDER BY 1, 2')).toEqual(others);
 });
 
 describe('a plain view', () => {
   beforeAll(async () => {
-    await life.createTable('base');
-    await life.write('base', [point('a', await life.now(), 1), point('b', await life.now(), 2)]);
+    await clocked.createTable('base');
+    await clocked.write('base', [
+      point('a', await clocked.now(), 1),
+      point('b', await clocked.now(), 2),
+    ]);
   });
 
   test('stands for its query, and keeps its columns', async () => {
-    await life.rows("CREATE VIEW life.only_a AS SELECT * FROM life.base WHERE host = 'a' -- why");
+    await clocked.rows(
+      "CREATE VIEW life.only_a AS SELECT * FROM life.base WHERE host = 'a' -- why",
+    );
     const extra: _Record = {
-      ...point('a', await life.now(), 3),
+      ...point('a', await clocked.now(), 3),
       Dimensions: [
         { Name: 'host', Value: 'a' },
         { Name: 'rack', Value: '1' },
       ],
     };
-    await life.write('base', [extra]);
-    const rows = await life.rows('SELECT * FROM life.only_a v ORDER BY v.measure_value::bigint');
+    await clocked.write('base', [extra]);
+    const rows = await clocked.rows('SELECT * FROM life.only_a v ORDER BY v.measure_value::bigint');
     expect(rows.map((row) => [row.length, row[3]])).toEqual([
       [4, '1'],
       [4, '3'],
     ]);
     const listed = "SELECT table_type FROM information_schema.tables WHERE table_name = 'only_a'";
-    expect(await life.rows(listed)).toEqual([['VIEW']]);
+    expect(await clocked.rows(listed)).toEqual([['VIEW']]);
   });
 
   test('can be replaced, renamed and dropped', async () => {
-    await life.rows('CREATE VIEW life.old AS SELECT 1 AS x');
-    await expect(life.rows('CREATE VIEW life.old AS SELECT 2 AS x')).rejects.toThrow(
+    await clocked.rows('CREATE VIEW life.old AS SELECT 1 AS x');
+    await expect(clocked.rows('CREATE VIEW life.old AS SELECT 2 AS x')).rejects.toThrow(
       'already exists',
     );
-    await life.rows('CREATE OR REPLACE VIEW life.old SECURITY DEFINER AS SELECT 2 AS y');
-    await life.rows('ALTER VIEW life.old RENAME TO new');
-    expect(await life.rows('SELECT y FROM life.new')).toEqual([['2']]);
-    for (const _ of [1, 2]) await life.rows('DROP VIEW IF EXISTS life.new');
-    await expect(life.rows('SELECT * FROM life.new')).rejects.toThrow('does not exist');
+    await clocked.rows('CREATE OR REPLACE VIEW life.old SECURITY DEFINER AS SELECT 2 AS y');
+    await clocked.rows('ALTER VIEW life.old RENAME TO new');
+    expect(await clocked.rows('SELECT y FROM life.new')).toEqual([['2']]);
+    for (const _ of [1, 2]) await clocked.rows('DROP VIEW IF EXISTS life.new');
+    await expect(clocked.rows('SELECT * FROM life.new')).rejects.toThrow('does not exist');
   });
 
   test('does not get the cached plan of a table that had its name', async () => {
-    await life.createTable('reused');
+    await clocked.createTable('reused');
     for (const _ of [1, 2])
-      expect(await life.rows('SELECT count(*) FROM life.reused')).toEqual([['0']]);
-    await life.server.write.send(
+      expect(await clocked.rows('SELECT count(*) FROM life.reused')).toEqual([['0']]);
+    await clocked.server.write.send(
       new DeleteTableCommand({ DatabaseName: 'life', TableName: 'reused' }),
     );
-    await life.rows('CREATE VIEW life.reused AS SELECT 1 AS x');
-    expect(await life.rows('SELECT count(*) FROM life.reused')).toEqual([['1']]);
+    await clocked.rows('CREATE VIEW life.reused AS SELECT 1 AS x');
+    expect(await clocked.rows('SELECT count(*) FROM life.reused')).toEqual([['1']]);
   });
 
   test('names itself when its query fails', async () => {
-    await life.rows('CREATE VIEW life.first AS SELECT 1 AS x');
-    await life.rows('CREATE VIEW life.second AS SELECT x FROM life.first');
+    await clocked.rows('CREATE VIEW life.first AS SELECT 1 AS x');
+    await clocked.rows('CREATE VIEW life.second AS SELECT x FROM life.first');
     await expect(
-      life.rows('CREATE OR REPLACE VIEW life.first AS TABLE life.second'),
+      clocked.rows('CREATE OR REPLACE VIEW life.first AS TABLE life.second'),
     ).rejects.toThrow('cannot read itself');
-    await life.rows('DROP VIEW life.first');
-    await expect(life.rows('SELECT * FROM life.second')).rejects.toThrow(
+    await clocked.rows('DROP VIEW life.first');
+    await expect(clocked.rows('SELECT * FROM life.second')).rejects.toThrow(
       'line 1:15: The query of view life.second failed: Table life.first does not exist',
     );
-    await life.rows('ALTER VIEW life.second RENAME TO first');
-    await expect(life.rows('SELECT * FROM life.first')).rejects.toThrow('read one another');
-    await expect(life.rows('DELETE FROM life.first WHERE true')).rejects.toThrow('is a view');
+    await clocked.rows('ALTER VIEW life.second RENAME TO first');
+    await expect(clocked.rows('SELECT * FROM life.first')).rejects.toThrow('read one another');
+    await expect(clocked.rows('DELETE FROM life.first WHERE true')).rejects.toThrow('is a view');
   });
 });
 
 test('resetting a test server deletes views before their sources', async () => {
-  const other = await startLife({ args: ['--in-memory'] });
+  const other = await startClockedServer({ args: ['--in-memory'] });
   try {
     await other.createTable('raw');
     await other.write('raw', [point('a', await other.now(), 1)]);

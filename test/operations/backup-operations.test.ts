@@ -5,7 +5,12 @@ import { mkdir, readdir, readFile, rename, rm, symlink, writeFile } from 'node:f
 import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { beforeEach, expect, onTestFinished, test } from 'vitest';
-import { createDatabase, type Life, lifeOn, point } from '../support/life.ts';
+import {
+  type ClockedServer,
+  clockedServerOf,
+  createDatabase,
+  point,
+} from '../support/clocked-server.ts';
 import { rowsOf } from '../support/rows.ts';
 import { clientsOf, makeDataDir, runCommand, startTessera } from '../support/tessera.ts';
 
@@ -20,20 +25,20 @@ beforeEach(async () => {
   return () => rm(root, { recursive: true, force: true });
 });
 
-async function serve(name: string, ...flags: readonly string[]): Promise<Life> {
+async function serve(name: string, ...flags: readonly string[]): Promise<ClockedServer> {
   const args = ['--backup', target, '--query-workers', '1', ...flags];
   const server = await startTessera({ dataDir: `${root}/${name}`, args });
   onTestFinished(() => server.kill());
-  return lifeOn(server);
+  return clockedServerOf(server);
 }
 
 /** Starts the original server, with one row. */
-async function serveWithRow(...flags: readonly string[]): Promise<Life> {
-  const life = await serve('data', ...flags);
-  await createDatabase(life.server);
-  await life.createTable('rows');
-  await life.write('rows', [point('a', Date.now(), 1)]);
-  return life;
+async function serveWithRow(...flags: readonly string[]): Promise<ClockedServer> {
+  const clocked = await serve('data', ...flags);
+  await createDatabase(clocked.server);
+  await clocked.createTable('rows');
+  await clocked.write('rows', [point('a', Date.now(), 1)]);
+  return clocked;
 }
 
 function refusedStart(name: string, ...flags: readonly string[]) {
@@ -65,9 +70,9 @@ test('an empty directory never hides a backup, and can be restored by one flag',
   await writeFile(`${root}/volume/restore-incomplete`, '');
   expect((await refusedStart('volume')).stderr).toContain('has not finished');
   for (const host of ['b', 'c']) {
-    const life = await serve('volume', '--restore-if-empty');
-    await life.write('rows', [point(host, Date.now(), 1)]);
-    expect(await life.server.stop()).toBe(0);
+    const clocked = await serve('volume', '--restore-if-empty');
+    await clocked.write('rows', [point(host, Date.now(), 1)]);
+    expect(await clocked.server.stop()).toBe(0);
   }
   await mkdir(`${root}/other/lost+found`, { recursive: true });
   const { stdout } = await backup('restore', '--into', `${root}/other`);
@@ -84,12 +89,12 @@ test('a restore requires a choice between two diverged timelines, until one is d
     ['data', 2],
     ['drill', 1],
   ] as const) {
-    const life = await serve(name);
-    await life.write(
+    const clocked = await serve(name);
+    await clocked.write(
       'rows',
       Array.from({ length: rows }, (_, at) => point(name, Date.now() - at, 1)),
     );
-    await life.server.stop();
+    await clocked.server.stop();
   }
   const [first, second] = (await backup('list', '--json')).stdout
     .trim()
@@ -113,23 +118,23 @@ test('a restore requires a choice between two diverged timelines, until one is d
 test('a failing backup shows in /ready, doctor, SHOW BACKUPS and the exit code', async () => {
   await mkdir(`${root}/volume`);
   await symlink(`${root}/volume`, target);
-  const life = await serveWithRow('--backup-stop-timeout', '1');
-  await expect.poll(() => life.metric('tessera_backup_lag_seconds')).toBe(0);
+  const clocked = await serveWithRow('--backup-stop-timeout', '1');
+  await expect.poll(() => clocked.metric('tessera_backup_lag_seconds')).toBe(0);
   // A rename replaces the link atomically, so the backup has no moment in which to recreate it.
   await writeFile(`${root}/unmounted`, 'not a directory');
   await rename(`${root}/unmounted`, target);
-  await life.write('rows', [point('b', Date.now(), 2)]);
-  await expect.poll(() => life.metric('tessera_backup_failing')).toBe(1);
-  expect(await life.metric('tessera_backup_lag_seconds')).toBeGreaterThan(0);
-  expect((await life.rows('SHOW BACKUPS'))[0]?.[8]).toContain('ENOTDIR');
-  const ready = async () => await (await fetch(`${life.server.url}/ready`)).text();
+  await clocked.write('rows', [point('b', Date.now(), 2)]);
+  await expect.poll(() => clocked.metric('tessera_backup_failing')).toBe(1);
+  expect(await clocked.metric('tessera_backup_lag_seconds')).toBeGreaterThan(0);
+  expect((await clocked.rows('SHOW BACKUPS'))[0]?.[8]).toContain('ENOTDIR');
+  const ready = async () => await (await fetch(`${clocked.server.url}/ready`)).text();
   await expect.poll(ready).toContain('backup-failing');
-  const doctor = await runCommand(['doctor', '--data', life.server.dataDir]);
+  const doctor = await runCommand(['doctor', '--data', clocked.server.dataDir]);
   expect(doctor).toMatchObject({
     code: 1,
     stdout: expect.stringContaining('The backup is failing'),
   });
-  expect(await life.server.stop()).toBe(4);
+  expect(await clocked.server.stop()).toBe(4);
 
   await rm(target);
   await symlink(`${root}/volume`, target);
@@ -161,17 +166,17 @@ test('only the operator sees the target, and a table is restored within its acco
   const tenant = { accessKeyId: 'TSRAOTHER', secretAccessKey: 'other', accountId: '111111111111' };
   await mkdir(`${root}/data`);
   await writeFile(`${root}/data/credentials.json`, JSON.stringify({ keys: [own, tenant] }));
-  const life = await serveWithRow();
-  const { url } = life.server;
+  const clocked = await serveWithRow();
+  const { url } = clocked.server;
   const clients = clientsOf({ url, ...tenant });
-  const ofTenant = lifeOn({ ...life.server, ...clients });
+  const ofTenant = clockedServerOf({ ...clocked.server, ...clients });
   await createDatabase(ofTenant.server);
   await ofTenant.createTable('rows');
   await ofTenant.write('rows', [point('tenant', Date.now(), 1)]);
-  expect((await life.rows('SHOW BACKUPS'))[0]?.[0]).toBe(target);
+  expect((await clocked.rows('SHOW BACKUPS'))[0]?.[0]).toBe(target);
   expect((await rowsOf(clients.query, 'SHOW BACKUPS'))[0]?.[0]).toBeNull();
 
-  await expect.poll(() => life.metric('tessera_backup_lag_seconds')).toBe(0);
+  await expect.poll(() => clocked.metric('tessera_backup_lag_seconds')).toBe(0);
   const key = {
     AWS_ACCESS_KEY_ID: tenant.accessKeyId,
     AWS_SECRET_ACCESS_KEY: tenant.secretAccessKey,
@@ -191,8 +196,8 @@ test.each([
   [/"codec":"\w+"/, '"codec":"other"'],
   [/^.*/, 'null'],
 ])('a checkpoint whose %s is %s is reported as damaged', async (pattern, replacement) => {
-  const life = await serveWithRow();
-  await life.server.stop();
+  const clocked = await serveWithRow();
+  await clocked.server.stop();
   for (const name of await readdir(`${target}/points`, { recursive: true })) {
     if (!name.includes('/')) continue;
     const path = `${target}/points/${name}`;

@@ -10,7 +10,13 @@ import { DeleteTableCommand } from '@aws-sdk/client-timestream-write';
 import { afterEach, expect, test } from 'vitest';
 import { testSetting } from '../harness/environment.ts';
 import { scaled } from '../harness/scale.ts';
-import { type Life, lifeOn, point, retention, startLife } from '../support/life.ts';
+import {
+  type ClockedServer,
+  clockedServerOf,
+  point,
+  retention,
+  startClockedServer,
+} from '../support/clocked-server.ts';
 import { seededRandom } from '../support/seeded-random.ts';
 import { makeDataDir, runCommand, startTessera } from '../support/tessera.ts';
 import { testSeed } from '../support/test-seed.ts';
@@ -24,10 +30,10 @@ const TABLES = ['plant', 'office'];
 type Model = ReadonlyMap<string, ReadonlyMap<string, string>>;
 const random = seededRandom(testSeed);
 const directories: string[] = [];
-let life: Life | undefined;
+let clocked: ClockedServer | undefined;
 
 afterEach(async () => {
-  await life?.server.dispose();
+  await clocked?.server.dispose();
   for (const directory of directories.splice(0))
     await rm(directory, { recursive: true, force: true });
 });
@@ -38,12 +44,12 @@ async function newFolder(): Promise<string> {
   return directory;
 }
 
-async function start(backup: string, dataDir?: string): Promise<Life> {
+async function start(backup: string, dataDir?: string): Promise<ClockedServer> {
   // Deleted rows stay recoverable for the whole test, however far its clock advances.
   const args = ['--backup', backup, '--query-workers', '1', '--keep-deleted', '8760'];
-  const started = await startLife({ tileRows: 60, args, ...(dataDir && { dataDir }) });
+  const started = await startClockedServer({ tileRows: 60, args, ...(dataDir && { dataDir }) });
   directories.push(started.server.dataDir);
-  life = started;
+  clocked = started;
   return started;
 }
 
@@ -61,12 +67,12 @@ class Story {
   #deleted: Model;
   /** Versions ascend, also after a restore. */
   #version = Date.now();
-  #life: Life;
+  #clocked: ClockedServer;
   readonly #backup: string;
 
   /** `before` is the history of the server that this one was restored from. */
-  constructor(first: Life, backup: string, before?: Story) {
-    this.#life = first;
+  constructor(first: ClockedServer, backup: string, before?: Story) {
+    this.#clocked = first;
     this.#backup = backup;
     this.#model = before === undefined ? new Map() : before.#model;
     this.#deleted = before === undefined ? new Map() : before.#deleted;
@@ -77,7 +83,7 @@ class Story {
     const chance = random.integer(100);
     if (!this.#model.has(table)) await this.#create(table);
     else if (chance < 4) await this.#delete(table);
-    else if (chance < 12) await this.#life.advance('2h');
+    else if (chance < 12) await this.#clocked.advance('2h');
     else if (chance < 20) await this.#killWhileWriting(table);
     else if (chance < 35) await this.#change(table);
     else if (chance < 45) await this.#write(table, this.#upserts(table));
@@ -94,7 +100,7 @@ class Story {
 
   async #create(table: string): Promise<void> {
     const late = { MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true } };
-    await this.#life.createTable(table, { ...retention(1, 10_000), ...late });
+    await this.#clocked.createTable(table, { ...retention(1, 10_000), ...late });
     this.#set(table, new Map());
     // A table without rows has no columns to query.
     await this.#write(table, await this.#records());
@@ -102,7 +108,7 @@ class Story {
 
   async #delete(table: string): Promise<void> {
     const names = { DatabaseName: 'life', TableName: table };
-    await this.#life.server.write.send(new DeleteTableCommand(names));
+    await this.#clocked.server.write.send(new DeleteTableCommand(names));
     this.#model = new Map([...this.#model].filter(([name]) => name !== table));
     this.#deleted = new Map([...this.#deleted].filter(([name]) => name !== table));
   }
@@ -116,14 +122,16 @@ class Story {
     const where = `WHERE host = '${host}'`;
     const kind = random.integer(3);
     if (kind === 0) {
-      await this.#life.rows(`DELETE FROM life.${table} ${where} AND measure_value::bigint % 3 > 0`);
+      await this.#clocked.rows(
+        `DELETE FROM life.${table} ${where} AND measure_value::bigint % 3 > 0`,
+      );
       for (const [key, value] of [...rows].filter(isMeant)) {
         if (Number(value) % 3 === 0) continue;
         rows.delete(key);
         deleted.set(key, value);
       }
     } else if (kind === 1) {
-      await this.#life.rows(`UNDELETE FROM life.${table} ${where}`);
+      await this.#clocked.rows(`UNDELETE FROM life.${table} ${where}`);
       for (const [key, value] of [...deleted].filter(isMeant)) {
         // A row that has been written since stays.
         if (!rows.has(key)) rows.set(key, value);
@@ -131,7 +139,7 @@ class Story {
       }
     } else {
       const value = 'measure_value::bigint';
-      await this.#life.rows(`UPDATE life.${table} SET ${value} = ${value} + 1 ${where}`);
+      await this.#clocked.rows(`UPDATE life.${table} SET ${value} = ${value} + 1 ${where}`);
       for (const [key, old] of [...rows].filter(isMeant)) rows.set(key, `${Number(old) + 1}`);
     }
     this.#set(table, rows);
@@ -155,7 +163,7 @@ class Story {
 
   /** New points, late points, and replacements of earlier ones. */
   async #records(): Promise<readonly Record[]> {
-    const now = await this.#life.now();
+    const now = await this.#clocked.now();
     this.#version += 1;
     const agoMs = random.integer(3) === 0 ? random.integer(20) * HOUR : 0;
     const firstMs = Math.floor((now - agoMs) / 60_000) * 60_000;
@@ -167,7 +175,7 @@ class Story {
   }
 
   async #write(table: string, records: readonly Record[]): Promise<void> {
-    await this.#life.write(table, records);
+    await this.#clocked.write(table, records);
     const rows = new Map(this.#model.get(table));
     for (const { Dimensions, Time, MeasureValue = '' } of records) {
       rows.set(`${Dimensions?.[0]?.Value} ${Time}`, MeasureValue);
@@ -181,25 +189,25 @@ class Story {
 
   async #killWhileWriting(table: string): Promise<void> {
     const records = await this.#records();
-    const clockMs = await this.#life.now();
-    const written = this.#life.write(table, records).catch(() => {});
+    const clockMs = await this.#clocked.now();
+    const written = this.#clocked.write(table, records).catch(() => {});
     await new Promise((resolve) => setTimeout(resolve, random.integer(30)));
-    const { server } = this.#life;
+    const { server } = this.#clocked;
     await server.kill();
     await written;
-    this.#life = await start(this.#backup, server.dataDir);
-    const behindMs = clockMs - (await this.#life.now());
-    if (behindMs > 0) await this.#life.advance(`${behindMs}ms`);
+    this.#clocked = await start(this.#backup, server.dataDir);
+    const behindMs = clockMs - (await this.#clocked.now());
+    if (behindMs > 0) await this.#clocked.advance(`${behindMs}ms`);
     await this.#write(table, records);
   }
 
   /** Resolves when the target has everything. */
   async copied(): Promise<void> {
-    await expect.poll(() => this.#life.metric('tessera_backup_lag_seconds')).toBe(0);
+    await expect.poll(() => this.#clocked.metric('tessera_backup_lag_seconds')).toBe(0);
   }
 }
 
-async function modelOf({ rows }: Life): Promise<Model> {
+async function modelOf({ rows }: ClockedServer): Promise<Model> {
   const tables = (await rows('SHOW TABLES FROM life')).map(([name]) => String(name));
   const found = tables.map(async (table) => {
     const sql = `SELECT host, to_milliseconds(time), measure_value::bigint FROM life.${table}`;
@@ -213,7 +221,7 @@ async function modelOf({ rows }: Life): Promise<Model> {
 
 async function modelOn(dataDir: string): Promise<Model> {
   const server = await startTessera({ dataDir, args: ['--query-workers', '1'] });
-  return await modelOf(lifeOn(server)).finally(() => server.stop());
+  return await modelOf(clockedServerOf(server)).finally(() => server.stop());
 }
 
 /** Returns the restored directory. */
@@ -233,9 +241,9 @@ test(`every restore point reproduces the data as it was (seed ${testSeed})`, asy
   const story = new Story(first, backup);
   for (let step = 0; step < STEPS; step++) await story.step();
   await story.copied();
-  expect(await modelOf(life!), 'the server itself').toEqual(story.moments.at(-1)?.model);
+  expect(await modelOf(clocked!), 'the server itself').toEqual(story.moments.at(-1)?.model);
   // The disk is lost.
-  await life?.server.kill();
+  await clocked?.server.kill();
   const { moments } = story;
   // A restore point before a statement has the old rows, and the one after it has the new rows.
   const changed = story.changes[random.integer(story.changes.length)]!;
@@ -256,8 +264,8 @@ test(`every restore point reproduces the data as it was (seed ${testSeed})`, asy
 });
 
 test('a one-off backup of a running server is consistent as of one point in time', async () => {
-  const writing = await startLife({ tileRows: 16 });
-  life = writing;
+  const writing = await startClockedServer({ tileRows: 16 });
+  clocked = writing;
   await writing.createTable('kept', retention(1, 10_000));
   let count = 0;
   let isEnough = false;

@@ -11,7 +11,13 @@ import { lockDirectory } from '../../src/host/directory-lock.ts';
 import { nodeDisk } from '../../src/host/node-disk.ts';
 import { systemRandom } from '../../src/host/random.ts';
 import { systemTimers } from '../../src/host/timers.ts';
-import { createDatabase, type Life, lifeOn, point, retention } from '../support/life.ts';
+import {
+  type ClockedServer,
+  clockedServerOf,
+  createDatabase,
+  point,
+  retention,
+} from '../support/clocked-server.ts';
 import { startTessera, type Tessera } from '../support/tessera.ts';
 
 const MINUTE = 60_000;
@@ -27,7 +33,7 @@ async function startAhead(options: {
   readonly aheadMs?: number;
   readonly leapMs?: number;
   readonly dataDir?: string;
-}): Promise<Life> {
+}): Promise<ClockedServer> {
   const { aheadMs = 0, leapMs = 0, dataDir } = options;
   const program =
     `let ahead=${aheadMs};const now=Date.now;Date.now=()=>now()+ahead;` +
@@ -40,20 +46,20 @@ async function startAhead(options: {
   });
   servers.push(server);
   if (dataDir === undefined) await createDatabase(server);
-  return lifeOn(server);
+  return clockedServerOf(server);
 }
 
 /** Writes two rows a minute, which are more than a tile takes before it is cut and can be sealed. */
-async function writeHour(life: Life, table: string): Promise<void> {
-  await life.createTable(table, retention(1, 30));
+async function writeHour(clocked: ClockedServer, table: string): Promise<void> {
+  await clocked.createTable(table, retention(1, 30));
   for (const offsetMs of [0, MINUTE / 2]) {
     const timeOf = (at: number) => Date.now() - offsetMs - at * MINUTE;
     const records = Array.from({ length: 59 }, (_, at) => point('a', timeOf(at), at));
-    await life.write(table, records);
+    await clocked.write(table, records);
   }
 }
 
-const keptTiles = (life: Life) => life.metric('tessera_tiles_kept_by_doubt');
+const keptTiles = (clocked: ClockedServer) => clocked.metric('tessera_tiles_kept_by_doubt');
 const COUNT = 'SELECT count(*) FROM life.kept';
 
 describe('a clock that is ahead', () => {
@@ -98,37 +104,37 @@ describe('a clock that is ahead', () => {
   });
 
   test('for some time while the server runs deletes nothing', async () => {
-    const life = await startAhead({ leapMs: 60 * DAY });
-    await writeHour(life, 'kept');
-    process.kill(life.server.pid, 'SIGUSR2');
-    await expect.poll(() => keptTiles(life)).toBeGreaterThan(0);
-    await life.server.kill();
-    const after = await startAhead({ dataDir: life.server.dataDir });
+    const clocked = await startAhead({ leapMs: 60 * DAY });
+    await writeHour(clocked, 'kept');
+    process.kill(clocked.server.pid, 'SIGUSR2');
+    await expect.poll(() => keptTiles(clocked)).toBeGreaterThan(0);
+    await clocked.server.kill();
+    const after = await startAhead({ dataDir: clocked.server.dataDir });
     expect(await after.rows(COUNT)).toEqual([['118']]);
   });
 });
 
 describe('a server that was paused', () => {
   test('resumes, and serves the requests that arrived meanwhile', async () => {
-    const life = await startAhead({});
-    await writeHour(life, 'kept');
-    process.kill(life.server.pid, 'SIGSTOP');
-    const written = life.write('kept', [point('b', Date.now(), 1)]);
-    const read = life.rows('SELECT min(host) FROM life.kept');
+    const clocked = await startAhead({});
+    await writeHour(clocked, 'kept');
+    process.kill(clocked.server.pid, 'SIGSTOP');
+    const written = clocked.write('kept', [point('b', Date.now(), 1)]);
+    const read = clocked.rows('SELECT min(host) FROM life.kept');
     await setTimeout(10_000);
-    process.kill(life.server.pid, 'SIGCONT');
+    process.kill(clocked.server.pid, 'SIGCONT');
     await written;
     expect(await read).toEqual([['a']]);
-    expect(await life.rows(COUNT)).toEqual([['119']]);
-    expect(await life.server.stop()).toBe(0);
+    expect(await clocked.rows(COUNT)).toEqual([['119']]);
+    expect(await clocked.server.stop()).toBe(0);
   });
 
   test('stops writing to a directory that another process has taken over', async () => {
-    const life = await startAhead({});
-    await writeHour(life, 'kept');
-    const { pid, dataDir } = life.server;
+    const clocked = await startAhead({});
+    await writeHour(clocked, 'kept');
+    const { pid, dataDir } = clocked.server;
     process.kill(pid, 'SIGSTOP');
-    const written = life.write('kept', [point('b', Date.now(), 1)]);
+    const written = clocked.write('kept', [point('b', Date.now(), 1)]);
     const refused = expect(written).rejects.toThrow();
     // The lock appears to belong to another machine, so only its heartbeat can be observed.
     const lock = await lockDirectory({
@@ -146,8 +152,8 @@ describe('a server that was paused', () => {
     const before = await logBytes(dataDir);
     process.kill(pid, 'SIGCONT');
     await refused;
-    await life.server.ended();
-    expect(life.server.log()).toContain('another process took over');
+    await clocked.server.ended();
+    expect(clocked.server.log()).toContain('another process took over');
     expect(await logBytes(dataDir)).toEqual(before);
     await lock.release();
     const after = await startAhead({ dataDir });

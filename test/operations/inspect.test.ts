@@ -12,7 +12,7 @@ import {
   WriteRecordsCommand,
 } from '@aws-sdk/client-timestream-write';
 import { afterAll, afterEach, describe, expect, test } from 'vitest';
-import { point, retention, startLife } from '../support/life.ts';
+import { point, retention, startClockedServer } from '../support/clocked-server.ts';
 import { makeDataDir, runCommand, startTessera, type Tessera } from '../support/tessera.ts';
 
 type Line = Readonly<Record<string, unknown>> & { readonly kind: string };
@@ -308,15 +308,15 @@ async function sealedFolder(): Promise<{ readonly dataDir: string; readonly nowM
 let sealedMs = 0;
 
 async function makeSealed(): Promise<string> {
-  const { server, ...life } = await startLife({ tileRows: 10_000 });
-  await life.createTable('sealed', retention(1, 30));
-  const nowMs = await life.now();
+  const { server, ...clocked } = await startClockedServer({ tileRows: 10_000 });
+  await clocked.createTable('sealed', retention(1, 30));
+  const nowMs = await clocked.now();
   sealedMs = nowMs;
   const records = ['a', 'b'].flatMap((host) => [1, 2, 3].map((at) => point(host, nowMs + at, at)));
-  await life.write('sealed', records);
-  await life.advance('3h');
-  await life.write('sealed', [point('c', nowMs + 3 * 3_600_000, 9)]);
-  await life.createTable('empty');
+  await clocked.write('sealed', records);
+  await clocked.advance('3h');
+  await clocked.write('sealed', [point('c', nowMs + 3 * 3_600_000, 9)]);
+  await clocked.createTable('empty');
   await server.stop();
   return server.dataDir;
 }
@@ -450,24 +450,24 @@ describe('tessera inspect objects', () => {
   });
 
   test('checks objects while a running server replaces them', async () => {
-    const life = await startLife({});
-    servers.push(life.server);
-    await life.createTable('busy', {
+    const clocked = await startClockedServer({});
+    servers.push(clocked.server);
+    await clocked.createTable('busy', {
       ...retention(1, 30),
       MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true },
     });
-    const nowMs = await life.now();
-    await life.write('busy', [point('a', nowMs, 0)]);
-    await life.advance('3h');
+    const nowMs = await clocked.now();
+    await clocked.write('busy', [point('a', nowMs, 0)]);
+    await clocked.advance('3h');
     let isBusy = true;
     const writer = (async () => {
       for (let at = 1; isBusy; at++) {
-        await life.write('busy', [point('a', nowMs - at, at)]);
-        await life.advance('11m');
+        await clocked.write('busy', [point('a', nowMs - at, at)]);
+        await clocked.advance('11m');
       }
     })();
     for (let round = 0; round < 2; round++) {
-      const { code, stderr, of } = await inspect('objects', life.server.dataDir, '--verify');
+      const { code, stderr, of } = await inspect('objects', clocked.server.dataDir, '--verify');
       expect({ code, stderr }).toMatchObject({ code: 0 });
       expect(of('object').map(({ state }) => state)).not.toContain('damaged');
     }

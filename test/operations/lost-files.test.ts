@@ -7,7 +7,7 @@ import { cp, mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { createDatabase, point, retention, startLife } from '../support/life.ts';
+import { createDatabase, point, retention, startClockedServer } from '../support/clocked-server.ts';
 import { runCommand } from '../support/tessera.ts';
 
 let home: string;
@@ -15,9 +15,9 @@ let home: string;
 /** The directory has 50 sealed rows, and 50 in the WAL. */
 beforeAll(async () => {
   home = await mkdtemp(join(tmpdir(), 'tessera-lost-'));
-  const life = await startLife({ dataDir: join(home, 'sound') });
-  const { server } = life;
-  await fill(life);
+  const clocked = await startClockedServer({ dataDir: join(home, 'sound') });
+  const { server } = clocked;
+  await fill(clocked);
   await server.stop();
 });
 
@@ -25,16 +25,16 @@ afterAll(async () => {
   await rm(home, { recursive: true, force: true });
 });
 
-async function fill(life: Awaited<ReturnType<typeof startLife>>): Promise<void> {
-  await createDatabase(life.server);
-  await life.createTable('rows', retention(1, 100));
+async function fill(clocked: Awaited<ReturnType<typeof startClockedServer>>): Promise<void> {
+  await createDatabase(clocked.server);
+  await clocked.createTable('rows', retention(1, 100));
   for (const by of ['3h', '1s']) {
-    const now = await life.now();
-    await life.write(
+    const now = await clocked.now();
+    await clocked.write(
       'rows',
       Array.from({ length: 50 }, (_, at) => point('a', now - at, at)),
     );
-    await life.advance(by);
+    await clocked.advance(by);
   }
 }
 
@@ -100,7 +100,7 @@ describe('a server started with the loss accepted serves the remaining data', ()
   ])('%s', async (_, paths, rows) => {
     const dataDir = await without(...paths);
     const objects = (await filesOf(dataDir)).filter((name) => name.endsWith('.parquet'));
-    const accepted = await startLife({ dataDir, args: ['--accept-loss'] });
+    const accepted = await startClockedServer({ dataDir, args: ['--accept-loss'] });
     const count = 'SELECT count(*) FROM life.rows';
     if (rows === undefined) {
       await createDatabase(accepted.server);
@@ -112,7 +112,7 @@ describe('a server started with the loss accepted serves the remaining data', ()
     await accepted.write('rows', [point('new', await accepted.now(), 1)]);
     await accepted.server.stop();
 
-    const next = await startLife({ dataDir });
+    const next = await startClockedServer({ dataDir });
     expect(await next.rows(count)).toEqual([[String(Number(rows ?? 0) + 1)]]);
     const kept = (await filesOf(dataDir)).filter((name) => name.endsWith('.parquet'));
     expect(kept.length).toBe(objects.length);

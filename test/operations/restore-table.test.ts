@@ -22,7 +22,12 @@ import { callOperation } from '../../src/cli/call-operation.ts';
 import type { Random } from '../../src/host/random.ts';
 import { testSetting } from '../harness/environment.ts';
 import { scaled } from '../harness/scale.ts';
-import { type Life, point, retention, startLife } from '../support/life.ts';
+import {
+  type ClockedServer,
+  point,
+  retention,
+  startClockedServer,
+} from '../support/clocked-server.ts';
 import { seededRandom } from '../support/seeded-random.ts';
 import { makeDataDir, runCommand } from '../support/tessera.ts';
 import { testSeed } from '../support/test-seed.ts';
@@ -33,17 +38,17 @@ const HOUR = 3_600_000;
 const LATE_WRITES = { MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true } };
 const STRINGS = ['1.10', 'a,"b"\n', ' ', '007', 'null', 'größe 🙂'];
 
-let life: Life;
+let clocked: ClockedServer;
 let backup: string;
 
 async function startServer(tileRows: number): Promise<void> {
   backup = await makeDataDir();
   const args = ['--backup', backup, '--query-workers', '1', '--keep-deleted', '8760'];
-  life = await startLife({ tileRows, args });
+  clocked = await startClockedServer({ tileRows, args });
 }
 
 async function stopServer(): Promise<void> {
-  await life?.server.dispose();
+  await clocked?.server.dispose();
   await rm(backup, { recursive: true, force: true });
 }
 
@@ -51,8 +56,15 @@ beforeAll(() => startServer(50));
 afterAll(stopServer);
 
 async function restore(...flags: readonly string[]) {
-  await expect.poll(() => life.metric('tessera_backup_lag_seconds')).toBe(0);
-  return await runCommand(['backup', 'restore', backup, '--data', life.server.dataDir, ...flags]);
+  await expect.poll(() => clocked.metric('tessera_backup_lag_seconds')).toBe(0);
+  return await runCommand([
+    'backup',
+    'restore',
+    backup,
+    '--data',
+    clocked.server.dataDir,
+    ...flags,
+  ]);
 }
 
 function recordsOf(random: Random, nowMs: number): readonly Record[] {
@@ -90,30 +102,30 @@ async function randomStep(random: Random): Promise<(table: string) => Promise<un
     `COMMENT ON TABLE $ IS 'comment ${random.integer(9)}'`,
   ];
   const statement = statements[random.integer(2 * statements.length)];
-  const records = recordsOf(random, await life.now());
+  const records = recordsOf(random, await clocked.now());
   return (table) => {
     const done = statement
-      ? life.rows(statement.replace('$', `life."${table}"`))
-      : life.write(table, records);
+      ? clocked.rows(statement.replace('$', `life."${table}"`))
+      : clocked.write(table, records);
     return done.catch((error: Error) => error.name);
   };
 }
 
 async function describeTable(TableName: string, DatabaseName = 'life') {
-  const { write } = life.server;
+  const { write } = clocked.server;
   const { Table } = await write.send(new DescribeTableCommand({ DatabaseName, TableName }));
   const { Tags } = await write.send(new ListTagsForResourceCommand({ ResourceARN: Table?.Arn }));
   const name = `"${DatabaseName}"."${TableName}"`;
   const comment = `SELECT comment FROM system.metadata.table_comments
     WHERE schema_name = '${DatabaseName}' AND table_name = '${TableName}'`;
   const sorted = async (sql: string) =>
-    (await life.rows(sql)).map((row) => JSON.stringify(row)).sort();
+    (await clocked.rows(sql)).map((row) => JSON.stringify(row)).sort();
   return {
     table: { ...Table, Arn: '', TableName: '', DatabaseName: '' },
     tags: Tags,
-    comment: await life.rows(comment),
-    columns: await life.rows(`DESCRIBE ${name}`),
-    measures: await life.rows(`SHOW MEASURES FROM ${name}`),
+    comment: await clocked.rows(comment),
+    columns: await clocked.rows(`DESCRIBE ${name}`),
+    measures: await clocked.rows(`SHOW MEASURES FROM ${name}`),
     mutations: await sorted(`SHOW MUTATIONS FROM ${name}`),
     rows: await sorted(`SELECT * FROM ${name}`),
   };
@@ -125,30 +137,30 @@ test.each(seeds)('a restored table is identical to its source (seed %i)', async 
   const random = seededRandom(seed);
   const [source, copy] = [`sensor.${seed}`, `copy.${seed}`];
   const key = { Type: 'DIMENSION', Name: 'host', EnforcementInRecord: 'OPTIONAL' } as const;
-  await life.createTable(source, {
+  await clocked.createTable(source, {
     ...retention(1 + random.integer(3), 5000 + (seed % 5000)),
     ...LATE_WRITES,
     ...(seed % 2 === 0 && { Schema: { CompositePartitionKey: [key] } }),
     Tags: [{ Key: 'team', Value: `team ${seed}` }],
   });
-  await life.write(source, recordsOf(random, await life.now()));
+  await clocked.write(source, recordsOf(random, await clocked.now()));
   for (let step = 0; step < STEPS; step++) {
     await (await randomStep(random))(source);
-    if (random.integer(8) === 0) await life.advance('2h');
+    if (random.integer(8) === 0) await clocked.advance('2h');
   }
   const restored = await restore('--table', `life.${source}`, '--as', `life.${copy}`);
   expect(restored.code, restored.stderr).toBe(0);
   expect(await describeTable(copy)).toEqual(await describeTable(source));
 
   // Versions, former names and deleted rows show only in how a table reacts to further steps.
-  await life.advance('5h');
+  await clocked.advance('5h');
   for (let step = 0; step < STEPS; step++) {
     const apply = await randomStep(random);
     expect(await apply(copy)).toEqual(await apply(source));
   }
   for (const table of [source, copy])
-    await life.rows(`UNDELETE FROM life."${table}" WHERE true`).catch(() => {});
-  await life.advance('5h');
+    await clocked.rows(`UNDELETE FROM life."${table}" WHERE true`).catch(() => {});
+  await clocked.advance('5h');
   const [found, expected] = [await describeTable(copy), await describeTable(source)];
   expect(found.rows).toEqual(expected.rows);
   expect(found.columns).toEqual(expected.columns);
@@ -157,21 +169,21 @@ test.each(seeds)('a restored table is identical to its source (seed %i)', async 
 test('a database is restored with its tags, and with objects that need several requests', async () => {
   await stopServer();
   await startServer(1_000_000);
-  const { write } = life.server;
+  const { write } = clocked.server;
   const { Database } = await write.send(new CreateDatabaseCommand({ DatabaseName: 'plant.eu' }));
   const Tags = [{ Key: 'site', Value: 'north' }];
   await write.send(new TagResourceCommand({ ResourceARN: Database?.Arn, Tags }));
-  const nowMs = await life.now();
-  for (const table of ['empty', 'small', 'large']) await life.createTable(table);
-  await life.write('small', [point('a', nowMs, 1)]);
+  const nowMs = await clocked.now();
+  for (const table of ['empty', 'small', 'large']) await clocked.createTable(table);
+  await clocked.write('small', [point('a', nowMs, 1)]);
   const rowBytes = 1400;
   const large = Array.from({ length: 2 * (RESTORE_CHUNK_BYTES / rowBytes) }, (_, at): Record => {
     const MeasureValue = randomBytes(rowBytes).toString('base64');
     return { ...point('a', nowMs - at, 0), MeasureValue, MeasureValueType: 'VARCHAR' };
   });
-  await life.write('large', large);
+  await clocked.write('large', large);
   for (const table of ['empty', 'small', 'large']) {
-    await life.rows(`ALTER TABLE life.${table} RENAME TO "plant.eu".${table}`);
+    await clocked.rows(`ALTER TABLE life.${table} RENAME TO "plant.eu".${table}`);
   }
 
   const restored = await restore('--database', 'plant.eu', '--as', 'before');
@@ -182,27 +194,27 @@ test('a database is restored with its tags, and with objects that need several r
   }
   const ResourceARN = Database?.Arn?.replace('plant.eu', 'before');
   expect((await write.send(new ListTagsForResourceCommand({ ResourceARN }))).Tags).toEqual(Tags);
-  expect((await life.objects('tiles/')).filter((key) => key.endsWith('.chunk'))).toEqual([]);
+  expect((await clocked.objects('tiles/')).filter((key) => key.endsWith('.chunk'))).toEqual([]);
 });
 
 test('a deleted table is restored under its own name, but never over an existing one', async () => {
-  await life.createTable('deleted');
-  await life.write('deleted', [point('a', await life.now(), 1)]);
+  await clocked.createTable('deleted');
+  await clocked.write('deleted', [point('a', await clocked.now(), 1)]);
   const at = new Date().toISOString();
   const refused = await restore('--table', 'life.deleted');
   expect(refused.stderr).toContain('there is a table life.deleted');
-  await life.server.write.send(
+  await clocked.server.write.send(
     new DeleteTableCommand({ DatabaseName: 'life', TableName: 'deleted' }),
   );
   expect((await restore('--table', 'life.deleted')).stderr).toContain('there was no table');
   expect((await restore('--table', '"life".deleted', '--at', at)).code).toBe(0);
-  expect(await life.rows('SELECT host FROM life.deleted')).toEqual([['a']]);
+  expect(await clocked.rows('SELECT host FROM life.deleted')).toEqual([['a']]);
 });
 
 test('an unfinished restore stays invisible, and malformed uploads are rejected', async () => {
   const call = (operation: string, request: object, bytes?: string) => {
     const body = JSON.stringify(request) + (bytes === undefined ? '' : `\n${bytes}`);
-    return callOperation(life.server.write, operation, Buffer.from(body));
+    return callOperation(clocked.server.write, operation, Buffer.from(body));
   };
   const schema = { dimensions: ['host'], measures: [], attributes: [] };
   const create = (changes: object) => {
@@ -219,8 +231,8 @@ test('an unfinished restore stays invisible, and malformed uploads are rejected'
   for (const changes of malformed) await expect(create(changes)).rejects.toThrow('malformed');
   await expect(create({ cuts: ['t5', null] })).rejects.toThrow('do not cover');
   const { RestoreId, FirstTile: Tile } = (await create({})) as { RestoreId: 0; FirstTile: 0 };
-  expect((await life.rows('SHOW TABLES FROM life')).flat()).not.toContain('hidden');
-  await expect(life.rows('UNDELETE TABLE life.hidden')).rejects.toThrow('no deleted table');
+  expect((await clocked.rows('SHOW TABLES FROM life')).flat()).not.toContain('hidden');
+  await expect(clocked.rows('UNDELETE TABLE life.hidden')).rejects.toThrow('no deleted table');
 
   const upload = (dimensions: readonly number[], changes = {}) => {
     const description = JSON.stringify([1, 'any', 1, 4, 1234, '0', 0, dimensions, [], null]);
@@ -236,11 +248,11 @@ test('an unfinished restore stays invisible, and malformed uploads are rejected'
 });
 
 test('a table is restored into a database whose name is too short for CreateDatabase', async () => {
-  await life.rows('CREATE SCHEMA k6');
-  await life.rows('CREATE TABLE k6.runs (time timestamp, v bigint)');
-  await life.rows('INSERT INTO k6.runs VALUES (now(), 1)');
+  await clocked.rows('CREATE SCHEMA k6');
+  await clocked.rows('CREATE TABLE k6.runs (time timestamp, v bigint)');
+  await clocked.rows('INSERT INTO k6.runs VALUES (now(), 1)');
   for (const name of ['k6.again', 'k7.runs']) {
     expect(await restore('--table', 'k6.runs', '--as', name)).toMatchObject({ code: 0 });
-    expect(await life.rows(`SELECT v FROM ${name}`)).toEqual([['1']]);
+    expect(await clocked.rows(`SELECT v FROM ${name}`)).toEqual([['1']]);
   }
 });

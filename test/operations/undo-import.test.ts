@@ -11,28 +11,28 @@ import {
   DescribeBatchLoadTaskCommand,
 } from '@aws-sdk/client-timestream-write';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { type Life, startLife } from '../support/life.ts';
+import { type ClockedServer, startClockedServer } from '../support/clocked-server.ts';
 import { PROGRAM, runCommand } from '../support/tessera.ts';
 
 const DAY_MS = 86_400_000;
 
-let life: Life;
+let clocked: ClockedServer;
 let now: number;
 
 beforeAll(async () => {
-  life = await startLife({});
-  await life.createTable('loads', {
+  clocked = await startClockedServer({});
+  await clocked.createTable('loads', {
     MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true },
   });
-  now = await life.now();
+  now = await clocked.now();
 });
-afterAll(() => life?.server.dispose());
+afterAll(() => clocked?.server.dispose());
 
 const run = (...args: readonly string[]) =>
-  runCommand(['import', ...args, '--data', life.server.dataDir]);
+  runCommand(['import', ...args, '--data', clocked.server.dataDir]);
 
 /** Hosts with their values. */
-const rows = () => life.rows('SELECT host, load FROM life.loads ORDER BY host');
+const rows = () => clocked.rows('SELECT host, load FROM life.loads ORDER BY host');
 
 const csv = (lines: readonly (readonly [ageMs: number, host: string, load: number])[]) =>
   `time,host,load\n${lines.map(([age, ...rest]) => `${[now - age, ...rest]}\n`).join('')}`;
@@ -42,7 +42,7 @@ type Lines = Parameters<typeof csv>[0];
 const imported = (...lines: Lines) => importedWith(['--record-version', '1'], lines);
 
 async function importedWith(flags: readonly string[], lines: Lines): Promise<string> {
-  const path = join(life.server.dataDir, 'rows.csv');
+  const path = join(clocked.server.dataDir, 'rows.csv');
   writeFileSync(path, csv(lines));
   const { stderr } = await run(
     ...[path, '--table', 'life.loads', '--time-format', 'ms'],
@@ -65,9 +65,9 @@ test('an import is undone, except for rows that others have written', async () =
   const id = /To undo: tessera import --undo (\w+) --table life.loads\n/.exec(told)?.[1] ?? '';
   // Rows are compared without regard to who has stored them.
   expect(await imported(...lines)).toContain('0 new rows in life.loads, 4 already stored');
-  const columns = await life.rows('DESCRIBE life.loads');
+  const columns = await clocked.rows('DESCRIBE life.loads');
   expect(columns.map(([name]) => name)).toEqual(['host', 'measure_name', 'time', 'load']);
-  await life.write('loads', [
+  await clocked.write('loads', [
     {
       MeasureName: 'loads',
       MeasureValueType: 'MULTI',
@@ -77,7 +77,7 @@ test('an import is undone, except for rows that others have written', async () =
       MeasureValues: [{ Name: 'load', Value: '6', Type: 'BIGINT' }],
     },
   ]);
-  await life.advance('2h');
+  await clocked.advance('2h');
   const undone = await run('--undo', id, '--table', 'life.loads');
   expect(undone.stderr).toContain('2 rows removed from life.loads');
   expect(await rows()).toEqual([
@@ -86,12 +86,12 @@ test('an import is undone, except for rows that others have written', async () =
     ['shared', '2'],
   ]);
   expect((await run('--undo', id, '--table', 'life.loads')).code).toBe(1);
-  expect(await life.rows(`UNDELETE FROM life.loads WHERE ts_load = '${id}'`)).toEqual([['2']]);
+  expect(await clocked.rows(`UNDELETE FROM life.loads WHERE ts_load = '${id}'`)).toEqual([['2']]);
 });
 
 test('a batch load task is undone by its id alone', async () => {
   const before = await rows();
-  const directory = join(life.server.dataDir, 'buckets', 'files');
+  const directory = join(clocked.server.dataDir, 'buckets', 'files');
   mkdirSync(directory, { recursive: true });
   writeFileSync(
     join(directory, 'more.csv'),
@@ -100,7 +100,7 @@ test('a batch load task is undone by its id alone', async () => {
       [40 * DAY_MS, 'e', 8],
     ]),
   );
-  const { write } = life.server;
+  const { write } = clocked.server;
   const { TaskId } = await write.send(
     new CreateBatchLoadTaskCommand({
       TargetDatabaseName: 'life',
@@ -139,35 +139,35 @@ async function replaced(...lines: Lines): Promise<string> {
 const undone = async (id: string) => (await run('--undo', id, '--table', 'life.loads')).stderr;
 
 test('rows that imports replaced are restored, from memory and from objects', async () => {
-  await life.rows('DELETE FROM life.loads WHERE true');
+  await clocked.rows('DELETE FROM life.loads WHERE true');
   await imported([50 * DAY_MS, 'old', 1]);
-  await life.advance('2h');
+  await clocked.advance('2h');
   await imported([6, 'hot', 2], [7, 'kept', 3]);
   const original = await rows();
   const first = await replaced([50 * DAY_MS, 'old', 10], [6, 'hot', 20], [8, 'new', 40]);
   const afterFirst = await rows();
   expect(afterFirst.join(' ')).toBe('hot,20 kept,3 new,40 old,10');
   const second = await replaced([6, 'hot', 200], [7, 'kept', 300]);
-  await life.advance('2h');
+  await clocked.advance('2h');
   expect(await undone(second)).toContain('2 rows removed from life.loads, and 2 rows restored');
   expect(await rows()).toEqual(afterFirst);
   expect(await undone(first)).toContain('3 rows removed from life.loads, and 2 rows restored');
   expect(await rows()).toEqual(original);
   // The rows have their versions again, and nothing of the import is left in them.
   expect(await imported([6, 'hot', 2])).toContain('0 new rows in life.loads, 1 already stored');
-  await life.rows("DELETE FROM life.loads WHERE host = 'hot'");
+  await clocked.rows("DELETE FROM life.loads WHERE host = 'hot'");
   expect(await undone(first)).toContain('has no rows of the import');
-  expect(await life.rows("UNDELETE FROM life.loads WHERE host = 'hot'")).toEqual([['1']]);
+  expect(await clocked.rows("UNDELETE FROM life.loads WHERE host = 'hot'")).toEqual([['1']]);
   expect(await rows()).toEqual(original);
 });
 
 test('replaced rows are not restored by any other UNDELETE, or after a permanent DELETE', async () => {
   const id = await replaced([6, 'hot', 21], [7, 'kept', 31]);
-  await life.rows("DELETE FROM life.loads WHERE host = 'hot'");
-  expect(await life.rows("UNDELETE FROM life.loads WHERE host = 'hot' AND load = 2")).toEqual([
+  await clocked.rows("DELETE FROM life.loads WHERE host = 'hot'");
+  expect(await clocked.rows("UNDELETE FROM life.loads WHERE host = 'hot' AND load = 2")).toEqual([
     ['0'],
   ]);
-  await life.rows("DELETE FROM life.loads WHERE host = 'kept' PERMANENTLY");
+  await clocked.rows("DELETE FROM life.loads WHERE host = 'kept' PERMANENTLY");
   expect(await undone(id)).toContain('and 1 row restored');
   expect((await rows()).join(' ')).toBe('hot,2 old,1');
 });
@@ -178,19 +178,19 @@ test('an unknown import is reported', async () => {
 });
 
 test('an interrupted import says how to undo it, and then starts from scratch', async () => {
-  const path = join(life.server.dataDir, 'many.csv');
+  const path = join(clocked.server.dataDir, 'many.csv');
   const progress = `${path}.progress`;
   const lines = Array.from({ length: 100_000 }, (_, at) => [at, 'stopped', at] as const);
   writeFileSync(path, csv(lines));
   const args = [path, '--table', 'life.loads', '--time-format', 'ms', '--progress', progress];
   args.push('--dimensions', 'host', '--measures', 'load:bigint', '--connections', '1');
-  const count = () => life.rows("SELECT count(*) FROM life.loads WHERE host = 'stopped'");
+  const count = () => clocked.rows("SELECT count(*) FROM life.loads WHERE host = 'stopped'");
   const child = spawn(process.execPath, [
     PROGRAM,
     'import',
     ...args,
     '--data',
-    life.server.dataDir,
+    clocked.server.dataDir,
   ]);
   const told = text(child.stderr);
   await expect.poll(async () => Number(await count()), { interval: 5 }).toBeGreaterThan(1000);

@@ -4,15 +4,15 @@
  * Runs scripts such as those in Prometheus's `promql/promqltest/testdata`, and prints the counts of
  * each file as a table. It needs a built checkout, and a Node.js that runs TypeScript.
  */
-import { startLife } from '../support/life.ts';
+import { startClockedServer } from '../support/clocked-server.ts';
 import { type Outcome, runScripts } from './run-scripts.ts';
 
 const VERDICTS = ['passed', 'failed', 'native', 'experimental'];
 const [directory] = process.argv.slice(2);
 if (directory === undefined) throw new Error('name a directory of .test files');
 
-const life = await startLife({ tileRows: 1_000_000 });
-const outcomes = await runScripts(life, directory).finally(() => life.server.dispose());
+const clocked = await startClockedServer({ tileRows: 1_000_000 });
+const outcomes = await runScripts(clocked, directory).finally(() => clocked.server.dispose());
 
 function printRow(name: string, own: readonly Outcome[]): void {
   const counts = VERDICTS.map((each) => own.filter(({ verdict }) => verdict === each).length);

@@ -3,7 +3,7 @@ import assert from 'node:assert';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { queryRequest, valueTest } from '../../src/promql/api.ts';
-import type { Life } from '../support/life.ts';
+import type { ClockedServer } from '../support/clocked-server.ts';
 import { type ApiResponse, differenceOf, matrixOf, nameOf, promqlClient } from './client.ts';
 import { type LoadedSeries, parseScript, type ScriptedQuery } from './script.ts';
 
@@ -18,7 +18,10 @@ export interface Outcome {
 /** The tolerance of `promqltest`. */
 const SHARE = 2e-6;
 
-export async function runScripts(life: Life, directory: string): Promise<readonly Outcome[]> {
+export async function runScripts(
+  clocked: ClockedServer,
+  directory: string,
+): Promise<readonly Outcome[]> {
   const files = readdirSync(directory).filter((name) => name.endsWith('.test'));
   const outcomes = files
     .sort()
@@ -31,15 +34,15 @@ export async function runScripts(life: Life, directory: string): Promise<readonl
   const clients = new Map<readonly LoadedSeries[], ReturnType<typeof promqlClient>>();
   for (const loaded of new Set(open().map(({ query }) => query.loaded))) {
     const table = `script_${clients.size}`;
-    await life.createTable(table, {
+    await clocked.createTable(table, {
       MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true },
     });
-    clients.set(loaded, promqlClient(life.server, `life/${table}`));
+    clients.set(loaded, promqlClient(clocked.server, `life/${table}`));
     await clients.get(loaded)!.write(loaded.filter(({ samples }) => samples.length > 0));
   }
   for (const state of ['hot', 'sealed']) {
-    if (state === 'sealed') await life.advance('2d');
-    assert.equal((await life.metric('tessera_memory_rows')) > 0, state === 'hot');
+    if (state === 'sealed') await clocked.advance('2d');
+    assert.equal((await clocked.metric('tessera_memory_rows')) > 0, state === 'hot');
     for (const outcome of open()) {
       const problem = problemOf(
         outcome.query,

@@ -40,12 +40,12 @@ export async function simulateReplicas(options: {
   readonly seed: number;
   readonly steps: number;
 }): Promise<ReplicaReport> {
-  const life = new ReplicaLife(options.seed);
-  await life.run(options.steps);
-  return life.report;
+  const simulation = new ReplicaSimulation(options.seed);
+  await simulation.run(options.steps);
+  return simulation.report;
 }
 
-class ReplicaLife {
+class ReplicaSimulation {
   readonly report: ReplicaReport = { rowsCompared: 0, refused: 0, sealed: 0, loggedAgain: 0 };
   readonly #random: Random;
   readonly #ground: ReplicaGround;

@@ -9,9 +9,9 @@ import { testSetting } from '../harness/environment.ts';
 import { testSeed } from '../support/test-seed.ts';
 import { simulateReplicas } from './replica-simulation.ts';
 
-const lives = Number(testSetting('TESSERA_SIM_LIVES') ?? 8);
+const runs = Number(testSetting('TESSERA_SIM_RUNS') ?? 8);
 
-test.each(Array.from({ length: lives }, (_, at) => lives * testSeed + at))(
+test.each(Array.from({ length: runs }, (_, at) => runs * testSeed + at))(
   'replicas hold every acknowledged row once, and the same rows (seed %i)',
   { timeout: 300_000 },
   async (own) => {

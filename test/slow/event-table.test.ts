@@ -7,20 +7,20 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parquetMetadata } from 'hyparquet';
 import { afterAll, expect, test } from 'vitest';
-import { type Life, retention, startLife } from '../support/life.ts';
+import { type ClockedServer, retention, startClockedServer } from '../support/clocked-server.ts';
 import { runCommand } from '../support/tessera.ts';
 
 const ROWS = 50_000;
 const traceOf = (row: number): string => createHash('sha256').update(`${row}`).digest('hex');
 
-let life: Life;
-afterAll(() => life?.server.dispose());
+let clocked: ClockedServer;
+afterAll(() => clocked?.server.dispose());
 
 /** Looks each string up three times, because repeated queries make objects enter the cache. */
 async function expectLookups(column: string, rows: ReadonlyMap<string, number | undefined>) {
   for (let round = 0; round < 3; round++) {
     for (const [trace, row] of rows) {
-      const found = await life.rows(`SELECT seq FROM life.events WHERE ${column} = '${trace}'`);
+      const found = await clocked.rows(`SELECT seq FROM life.events WHERE ${column} = '${trace}'`);
       expect(found, trace).toEqual(row === undefined ? [] : [[`${row}`]]);
     }
   }
@@ -28,15 +28,15 @@ async function expectLookups(column: string, rows: ReadonlyMap<string, number | 
   const counted = `SELECT count(DISTINCT ${column}), sum(seq) FROM life.events`;
   for (const sql of [selected, counted]) {
     const reference = sql.replace('SELECT', 'SELECT /*+ NO_FAST_PATHS */');
-    expect(await life.rows(sql)).toEqual(await life.rows(reference));
+    expect(await clocked.rows(sql)).toEqual(await clocked.rows(reference));
   }
 }
 
 test('lookups by value stay right through the life of an event table', async () => {
-  life = await startLife({ tileRows: 2 * ROWS });
-  const { dataDir } = life.server;
-  await life.createTable('events', retention(1, 30));
-  const now = await life.now();
+  clocked = await startClockedServer({ tileRows: 2 * ROWS });
+  const { dataDir } = clocked.server;
+  await clocked.createTable('events', retention(1, 30));
+  const now = await clocked.now();
   const path = join(dataDir, 'events.csv');
   const lines = Array.from(
     { length: ROWS },
@@ -52,9 +52,9 @@ test('lookups by value stay right through the life of an event table', async () 
   expected.set('corrected', undefined);
   await expectLookups('trace', expected);
 
-  await life.advance('3h');
-  expect(await life.metric('tessera_memory_rows')).toBe(0);
-  const [key = ''] = await life.objects('tiles');
+  await clocked.advance('3h');
+  expect(await clocked.metric('tessera_memory_rows')).toBe(0);
+  const [key = ''] = await clocked.objects('tiles');
   const footer = parquetMetadata(
     new Uint8Array(readFileSync(join(dataDir, 'objects', key))).buffer,
   );
@@ -63,19 +63,19 @@ test('lookups by value stay right through the life of an event table', async () 
   expect(traces?.bloom_filter_offset).toBeDefined();
   await expectLookups('trace', expected);
 
-  await life.rows(`UPDATE life.events SET trace = 'corrected' WHERE trace = '${traceOf(7)}'`);
-  await life.rows(`DELETE FROM life.events WHERE trace = '${traceOf(ROWS - 1)}'`);
+  await clocked.rows(`UPDATE life.events SET trace = 'corrected' WHERE trace = '${traceOf(7)}'`);
+  await clocked.rows(`DELETE FROM life.events WHERE trace = '${traceOf(ROWS - 1)}'`);
   expected
     .set('corrected', 7)
     .set(traceOf(7), undefined)
     .set(traceOf(ROWS - 1), undefined);
   await expectLookups('trace', expected);
 
-  await life.rows('ALTER TABLE life.events RENAME COLUMN trace TO trace_id');
-  await life.advance('1h');
+  await clocked.rows('ALTER TABLE life.events RENAME COLUMN trace TO trace_id');
+  await clocked.advance('1h');
   await expectLookups('trace_id', expected);
 
-  await life.server.stop();
-  life = await startLife({ dataDir, tileRows: 2 * ROWS });
+  await clocked.server.stop();
+  clocked = await startClockedServer({ dataDir, tileRows: 2 * ROWS });
   await expectLookups('trace_id', expected);
 });

@@ -1,19 +1,19 @@
 /** Strings of the maximum length, of which one vector of rows would exceed the memory limit. */
 import { readFileSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
-import { startLife } from '../support/life.ts';
+import { startClockedServer } from '../support/clocked-server.ts';
 
 const MIB = 2 ** 20;
 const ROWS = 600;
 
 test('are written, searched and sealed within the limit', { timeout: 400_000 }, async () => {
-  const life = await startLife({
+  const clocked = await startClockedServer({
     tileRows: 100_000,
     args: ['--auth', 'none', '--memory-limit', '1G'],
   });
-  onTestFinished(() => life.server.dispose());
-  const { url, pid } = life.server;
-  const now = await life.now();
+  onTestFinished(() => clocked.server.dispose());
+  const { url, pid } = clocked.server;
+  const now = await clocked.now();
   const search = "SELECT count(*) FROM life.logs WHERE line LIKE '%<17>%'";
 
   for (let row = 0; row < ROWS; row++) {
@@ -24,11 +24,11 @@ test('are written, searched and sealed within the limit', { timeout: 400_000 }, 
     };
     await expect.poll(write, { timeout: 120_000, interval: 200 }).toBe('204');
   }
-  await life.advance('2d');
+  await clocked.advance('2d');
 
-  const objects = await life.rows('SHOW OBJECTS FROM life.logs');
+  const objects = await clocked.rows('SHOW OBJECTS FROM life.logs');
   expect(objects.reduce((sum, object) => sum + Number(object[4]), 0)).toBe(ROWS);
-  expect(await life.rows(search)).toEqual([['1']]);
+  expect(await clocked.rows(search)).toEqual([['1']]);
   if (process.platform !== 'linux') return;
   const peakKib = /VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1];
   expect(Number(peakKib) / 1024).toBeLessThan(1024);

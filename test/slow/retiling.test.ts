@@ -1,17 +1,22 @@
 /** Fleets of short series, whose objects have 500 rows. A series of 23 rows is then long. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { type Life, point, retention, startLife } from '../support/life.ts';
+import {
+  type ClockedServer,
+  point,
+  retention,
+  startClockedServer,
+} from '../support/clocked-server.ts';
 import { expectNoErrorsIn } from '../support/logged-errors.ts';
 
 const HOSTS = 250;
 const READINGS = 44;
 const MINUTE = 60_000;
 
-let life: Life;
+let clocked: ClockedServer;
 beforeAll(async () => {
-  life = await startLife({ tileRows: 1000 });
+  clocked = await startClockedServer({ tileRows: 1000 });
 });
-afterAll(() => life.server.dispose());
+afterAll(() => clocked.server.dispose());
 
 const hostOf = (number: number): string => `host-${number}`;
 const fleet = <T>(make: (number: number) => T): T[] =>
@@ -19,38 +24,38 @@ const fleet = <T>(make: (number: number) => T): T[] =>
 
 /** Writes a value of 1 for each host and minute, and resolves with the first time. */
 async function load(table: string, nameOf: (number: number, reading: number) => string = hostOf) {
-  await life.createTable(table, {
+  await clocked.createTable(table, {
     ...retention(1, 30),
     MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true },
   });
-  const fromMs = await life.now();
+  const fromMs = await clocked.now();
   for (let reading = 0; reading < READINGS; reading++) {
     const timeMs = fromMs + reading * MINUTE;
-    await life.write(
+    await clocked.write(
       table,
       fleet((number) => point(nameOf(number, reading), timeMs, 1)),
     );
-    await life.advance('1m');
+    await clocked.advance('1m');
   }
-  await life.advance('2h');
-  await life.advance('2d');
+  await clocked.advance('2h');
+  await clocked.advance('2d');
   return fromMs;
 }
 
 async function objectsRead(table: string, condition: string): Promise<readonly number[]> {
-  const plan = await life.explain(`SELECT * FROM life.${table} WHERE ${condition}`);
+  const plan = await clocked.explain(`SELECT * FROM life.${table} WHERE ${condition}`);
   return /(\d+) of (\d+) objects/.exec(plan)!.slice(1).map(Number);
 }
 
 async function totals(table: string, condition = 'true'): Promise<readonly number[]> {
   const sql = `SELECT count(*), sum(measure_value::bigint) FROM life.${table} WHERE ${condition}`;
-  return (await life.rows(sql)).flat().map(Number);
+  return (await clocked.rows(sql)).flat().map(Number);
 }
 
 test('each device ends up in one or two objects, and each row is written three times', async () => {
-  const before = await life.metric('tessera_seal_rows_written_total');
+  const before = await clocked.metric('tessera_seal_rows_written_total');
   await load('meters');
-  const written = (await life.metric('tessera_seal_rows_written_total')) - before;
+  const written = (await clocked.metric('tessera_seal_rows_written_total')) - before;
   expect(written).toBeLessThanOrEqual(3 * HOSTS * READINGS);
   for (const host of fleet(hostOf)) {
     const [read, all] = await objectsRead('meters', `host = '${host}'`);
@@ -75,10 +80,10 @@ test('names that are long or beyond the basic plane are all found', async () => 
 });
 
 test('decimals, random doubles and NULLs keep their values in either encoding', async () => {
-  await life.createTable('doubles', retention(1, 30));
-  const fromMs = await life.now();
+  await clocked.createTable('doubles', retention(1, 30));
+  const fromMs = await clocked.now();
   for (let reading = 0; reading < READINGS; reading++) {
-    await life.write(
+    await clocked.write(
       'doubles',
       fleet((number) => {
         const record = point(hostOf(number), fromMs + reading, 1);
@@ -94,14 +99,14 @@ test('decimals, random doubles and NULLs keep their values in either encoding', 
     );
   }
   const read = async () => [
-    await life.rows('SELECT * FROM life.doubles ORDER BY host, time'),
-    await life.rows(
+    await clocked.rows('SELECT * FROM life.doubles ORDER BY host, time'),
+    await clocked.rows(
       'SELECT host, max(measure_value::double) FROM life.doubles GROUP BY 1 ORDER BY 1',
     ),
   ];
   const before = await read();
-  await life.advance('2h');
-  await life.advance('2d');
+  await clocked.advance('2h');
+  await clocked.advance('2d');
   // The rows fill two wide tiles, and each measure name has its own range of hosts in them.
   const [some, all] = await objectsRead('doubles', "host = 'host-77'");
   expect(some).toBeLessThanOrEqual(all! / 3);
@@ -110,51 +115,51 @@ test('decimals, random doubles and NULLs keep their values in either encoding', 
 
 test('corrections, late rows and mutations keep the layout, and the window expires', async () => {
   const fromMs = await load('changed');
-  await life.write('changed', [
+  await clocked.write('changed', [
     ...fleet((number) => point(hostOf(number), fromMs + MINUTE, 3, 2)),
     ...fleet((number) => point(hostOf(number), fromMs + 1, 1)),
   ]);
   const expected = [HOSTS * (READINGS + 1), HOSTS * (READINGS + 3)];
   expect(await totals('changed')).toEqual(expected);
-  await life.advance('1h');
+  await clocked.advance('1h');
   expect(await totals('changed')).toEqual(expected);
 
-  await life.rows("UPDATE life.changed SET host = 'a' WHERE host = 'host-77'");
-  await life.rows("DELETE FROM life.changed WHERE host = 'host-30'");
-  await life.advance('1h');
+  await clocked.rows("UPDATE life.changed SET host = 'a' WHERE host = 'host-77'");
+  await clocked.rows("DELETE FROM life.changed WHERE host = 'host-30'");
+  await clocked.advance('1h');
   expect(await totals('changed', "host IN ('a', 'host-30')")).toEqual([READINGS + 1, READINGS + 3]);
-  await life.rows("UNDELETE FROM life.changed WHERE host = 'host-30'");
-  await life.advance('1h');
+  await clocked.rows("UNDELETE FROM life.changed WHERE host = 'host-30'");
+  await clocked.advance('1h');
   expect(await totals('changed')).toEqual(expected);
   expect((await objectsRead('changed', "host = 'host-150'"))[0]).toBeLessThanOrEqual(3);
 
-  await life.advance('33d');
-  expect(await life.metric('tessera_magnetic_objects')).toBe(0);
-  expectNoErrorsIn(life.server.log());
+  await clocked.advance('33d');
+  expect(await clocked.metric('tessera_magnetic_objects')).toBe(0);
+  expectNoErrorsIn(clocked.server.log());
 });
 
 test('a materialized view with many series is re-tiled after a week, and follows late rows', async () => {
   const fromMs = await load('source');
-  await life.rows(`CREATE MATERIALIZED VIEW life.minutes AS
+  await clocked.rows(`CREATE MATERIALIZED VIEW life.minutes AS
     SELECT bin(time, 1m) AS time, host, sum(measure_value::bigint) AS v FROM life.source GROUP BY 1, 2`);
   const ofHost = async () => {
     const condition = `host = 'host-77' AND time < from_milliseconds(${fromMs + 60 * MINUTE})`;
-    const [[sum] = []] = await life.rows(`SELECT sum(v) FROM life.minutes WHERE ${condition}`);
+    const [[sum] = []] = await clocked.rows(`SELECT sum(v) FROM life.minutes WHERE ${condition}`);
     return { sum: Number(sum), objects: (await objectsRead('minutes', condition))[0] };
   };
-  await life.advance('1h');
+  await clocked.advance('1h');
   expect((await ofHost()).objects).toBeGreaterThan(16);
-  await life.advance('7d');
-  await life.advance('1h');
+  await clocked.advance('7d');
+  await clocked.advance('1h');
   expect((await ofHost()).objects).toBeLessThanOrEqual(2);
   expect((await ofHost()).sum).toBe(READINGS);
 
-  await life.write('source', [point('host-77', fromMs + 1, 5)]);
-  await life.advance('1h');
+  await clocked.write('source', [point('host-77', fromMs + 1, 5)]);
+  await clocked.advance('1h');
   expect((await ofHost()).objects).toBeLessThanOrEqual(3);
   expect((await ofHost()).sum).toBe(READINGS + 5);
   const rows = HOSTS * READINGS;
-  expect((await life.rows('SELECT count(*), sum(v) FROM life.minutes')).flat().map(Number)).toEqual(
-    [rows, rows + 5],
-  );
+  expect(
+    (await clocked.rows('SELECT count(*), sum(v) FROM life.minutes')).flat().map(Number),
+  ).toEqual([rows, rows + 5]);
 });

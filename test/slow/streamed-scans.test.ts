@@ -10,8 +10,13 @@ import { CancelQueryCommand, QueryCommand } from '@aws-sdk/client-timestream-que
 import type { _Record as Record } from '@aws-sdk/client-timestream-write';
 import avro from 'avsc';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import {
+  type ClockedServer,
+  clockedServerOf,
+  createDatabase,
+  retention,
+} from '../support/clocked-server.ts';
 import { filesClient, loadTable, objectAt, readFile, rowCount } from '../support/iceberg-client.ts';
-import { createDatabase, type Life, lifeOn, retention } from '../support/life.ts';
 import { startTessera } from '../support/tessera.ts';
 
 const HOSTS = 100;
@@ -19,7 +24,7 @@ const READINGS = 60;
 const MINUTE = 60_000;
 const LIMITS = [2 ** 30, 16 * 1024, 1024];
 
-interface Server extends Life {
+interface Server extends ClockedServer {
   readonly temporary: string;
   readonly limit: number;
   /** The time of the first reading. */
@@ -38,19 +43,19 @@ async function start(limit: number): Promise<Server> {
     environment: { TMPDIR: temporary },
   });
   await createDatabase(server);
-  const life = lifeOn(server);
-  const fromMs = await life.now();
-  await life.createTable('meters', {
+  const clocked = clockedServerOf(server);
+  const fromMs = await clocked.now();
+  await clocked.createTable('meters', {
     ...retention(1, 30),
     MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true },
   });
   for (let reading = 0; reading < READINGS; reading++) {
-    await life.write('meters', readings(fromMs, reading));
-    await life.advance('1m');
+    await clocked.write('meters', readings(fromMs, reading));
+    await clocked.advance('1m');
   }
-  await life.advance('2h');
-  await life.advance('2d');
-  return { ...life, temporary, limit, fromMs };
+  await clocked.advance('2h');
+  await clocked.advance('2d');
+  return { ...clocked, temporary, limit, fromMs };
 }
 
 /** One row of each host, with measures of all types, of which some are missing. */
@@ -161,12 +166,12 @@ test('a lookup, which reads ranges of all its objects at once, then releases the
 });
 
 test('UNLOAD writes all rows', async () => {
-  const count = await same(async (life) => {
-    const { url: endpoint, accessKeyId, secretAccessKey } = life.server;
+  const count = await same(async (clocked) => {
+    const { url: endpoint, accessKeyId, secretAccessKey } = clocked.server;
     const credentials = { accessKeyId, secretAccessKey };
     const s3 = new S3Client({ endpoint, credentials, region: 'us-east-1', forcePathStyle: true });
     await s3.send(new CreateBucketCommand({ Bucket: 'exports' })).finally(() => s3.destroy());
-    return (await rows("UNLOAD (SELECT * FROM $) TO 's3://exports/all'")(life))[0]![0];
+    return (await rows("UNLOAD (SELECT * FROM $) TO 's3://exports/all'")(clocked))[0]![0];
   });
   expect(count).toBe(`${HOSTS * READINGS}`);
 });

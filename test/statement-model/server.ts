@@ -4,7 +4,7 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { QueryCommand } from '@aws-sdk/client-timestream-query';
 import { parseStatement } from '../../src/query/parse/api.ts';
-import { type Life, startLife } from '../support/life.ts';
+import { type ClockedServer, startClockedServer } from '../support/clocked-server.ts';
 import type { Cells, Refusal, Row, Value } from './model.ts';
 
 /** Any other error is a failure of the server, even if the statement had to be refused. */
@@ -39,14 +39,14 @@ export class Server {
   crash: Crash | undefined;
   #timeMs = 0;
   readonly #dataDir: string;
-  #life!: Life;
+  #clocked!: ClockedServer;
 
   constructor(dataDir: string) {
     this.#dataDir = dataDir;
   }
 
   async start(): Promise<void> {
-    this.#life = await startLife({
+    this.#clocked = await startClockedServer({
       dataDir: this.#dataDir,
       args: ['--query-workers', '1', '--request-threads', '0'],
     });
@@ -54,13 +54,13 @@ export class Server {
 
   async end(how: 'kill' | 'stop'): Promise<void> {
     this.history.push(`-- ${how} the server`);
-    await this.#life.server[how]();
+    await this.#clocked.server[how]();
   }
 
   async advanceTo(timeMs: number): Promise<void> {
     this.history.push(`-- clock ${new Date(timeMs).toISOString()}`);
     this.#timeMs = timeMs;
-    await this.#life.advance(`${timeMs - (await this.#life.now())}ms`);
+    await this.#clocked.advance(`${timeMs - (await this.#clocked.now())}ms`);
   }
 
   async query(sql: string): Promise<Result> {
@@ -69,7 +69,7 @@ export class Server {
     let token: string | undefined;
     do {
       const command = new QueryCommand({ QueryString: sql, NextToken: token });
-      const page = await this.#life.server.query.send(command);
+      const page = await this.#clocked.server.query.send(command);
       for (const { Name, Type } of page.ColumnInfo ?? []) {
         types[Name!] = String(Type?.ScalarType).toLowerCase();
       }

@@ -4,7 +4,7 @@
  */
 import type { _Record as Record } from '@aws-sdk/client-timestream-write';
 import { expect } from 'vitest';
-import type { Life } from './life.ts';
+import type { ClockedServer } from './clocked-server.ts';
 import { expectNoErrorsIn } from './logged-errors.ts';
 
 const CLIENTS = 6;
@@ -35,16 +35,16 @@ function numbered(startMs: number, number: number): Record {
   };
 }
 
-export async function writeWhileCut(life: Life): Promise<CutTable> {
-  await life.createTable('split');
-  const startMs = (await life.now()) - 3_600_000;
+export async function writeWhileCut(clocked: ClockedServer): Promise<CutTable> {
+  await clocked.createTable('split');
+  const startMs = (await clocked.now()) - 3_600_000;
   let next = 0;
   let acknowledged = 0;
   const writeSome = async () => {
     const first = next;
     next += REQUEST_RECORDS;
     const numbers = Array.from({ length: REQUEST_RECORDS }, (_, at) => first + at);
-    await life.write(
+    await clocked.write(
       'split',
       numbers.map((number) => numbered(startMs, number)),
     );
@@ -63,7 +63,7 @@ export async function writeWhileCut(life: Life): Promise<CutTable> {
     // A busy machine needs longer for a second query of each reader.
     while (isRunning() || queries < 2 * READERS) {
       const atLeast = Math.max(seen, acknowledged);
-      const [totals = []] = await life.rows(TOTALS);
+      const [totals = []] = await clocked.rows(TOTALS);
       const [rows = 0, times, values, newest] = totals.map(Number);
       expect([times, values]).toEqual([rows, rows]);
       expect(newest).toBeLessThan(next);
@@ -77,11 +77,11 @@ export async function writeWhileCut(life: Life): Promise<CutTable> {
   expect(acknowledged).toBe(next);
 
   const all = [[`${next}`, `${next}`, `${next}`, `${next - 1}`]];
-  expect(await life.rows(TOTALS)).toEqual(all);
-  await life.advance('1m');
-  expect(await life.rows(TOTALS)).toEqual(all);
-  const plan = await life.explain(`${TOTALS} WHERE measure_name = 'm3'`);
+  expect(await clocked.rows(TOTALS)).toEqual(all);
+  await clocked.advance('1m');
+  expect(await clocked.rows(TOTALS)).toEqual(all);
+  const plan = await clocked.explain(`${TOTALS} WHERE measure_name = 'm3'`);
   const [, found, tiles] = (/(\d+) of (\d+) tiles/.exec(plan) ?? []).map(Number);
-  expectNoErrorsIn(life.server.log());
+  expectNoErrorsIn(clocked.server.log());
   return { rows: next, tiles: tiles ?? 0, tilesOfOneMeasure: found ?? 0 };
 }

@@ -4,7 +4,7 @@ import { connect } from 'node:net';
 import * as iam from '@aws-sdk/client-iam';
 import { ListBucketsCommand, S3Client } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { type Life, point, startLife } from '../support/life.ts';
+import { type ClockedServer, point, startClockedServer } from '../support/clocked-server.ts';
 import { compressed, readRequestOf } from '../support/messages.ts';
 import { exportOf, gauge } from '../support/otlp.ts';
 import { type Signer, signedHeaders } from '../support/sign.ts';
@@ -13,14 +13,14 @@ import { trinoCall } from '../support/trino-call.ts';
 type Headers = Record<string, string>;
 
 const TABLE = { DatabaseName: 'life', TableName: 'rows' };
-let life: Life;
+let clocked: ClockedServer;
 
 beforeAll(async () => {
-  life = await startLife({});
-  await life.createTable('rows');
-  await life.write('rows', [point('a', await life.now(), 1)]);
+  clocked = await startClockedServer({});
+  await clocked.createTable('rows');
+  await clocked.write('rows', [point('a', await clocked.now(), 1)]);
 });
-afterAll(() => life.server.dispose());
+afterAll(() => clocked.server.dispose());
 
 function settingsOf({ url: endpoint, accessKeyId, secretAccessKey }: Signer) {
   return { endpoint, region: 'us-east-1', credentials: { accessKeyId, secretAccessKey } };
@@ -30,7 +30,7 @@ const userDeniedFrom = (name: string, range: string) =>
   userDeniedIf(name, { IpAddress: { 'aws:SourceIp': range } });
 
 async function userDeniedIf(UserName: string, Condition: object): Promise<Signer> {
-  const client = new iam.IAMClient(settingsOf(life.server));
+  const client = new iam.IAMClient(settingsOf(clocked.server));
   await client.send(new iam.CreateUserCommand({ UserName }));
   const all = { Action: '*', Resource: '*' };
   const Statement = [
@@ -41,7 +41,7 @@ async function userDeniedIf(UserName: string, Condition: object): Promise<Signer
   await client.send(new iam.PutUserPolicyCommand({ UserName, PolicyName: 'net', PolicyDocument }));
   const { AccessKey } = await client.send(new iam.CreateAccessKeyCommand({ UserName }));
   const { AccessKeyId: accessKeyId = '', SecretAccessKey: secretAccessKey = '' } = AccessKey ?? {};
-  return { url: life.server.url, accessKeyId, secretAccessKey };
+  return { url: clocked.server.url, accessKeyId, secretAccessKey };
 }
 
 function signed(user: Signer, operation: string, request: object) {
@@ -51,7 +51,7 @@ function signed(user: Signer, operation: string, request: object) {
 
 test.each(['before', 'after'])('a client resets its connection %s it is accepted', async (when) => {
   const user = await userDeniedFrom(when, '127.0.0.0/8');
-  const { pid, url } = life.server;
+  const { pid, url } = clocked.server;
   const open = () =>
     Promise.all(
       Array.from({ length: 12 }, async () => {
@@ -61,7 +61,7 @@ test.each(['before', 'after'])('a client resets its connection %s it is accepted
       }),
     );
   const accepted = when === 'after' ? await open() : undefined;
-  const nowMs = await life.now();
+  const nowMs = await clocked.now();
   process.kill(pid, 'SIGSTOP');
   try {
     for (const [at, socket] of (accepted ?? (await open())).entries()) {
@@ -76,8 +76,8 @@ test.each(['before', 'after'])('a client resets its connection %s it is accepted
     process.kill(pid, 'SIGCONT');
   }
   // These writes become durable after any that the server has read from those connections.
-  for (const version of [1, 2, 3]) await life.write('rows', [point(when, nowMs, 1, version)]);
-  expect(await life.rows("SELECT host FROM life.rows WHERE host LIKE 'denied%'")).toEqual([]);
+  for (const version of [1, 2, 3]) await clocked.write('rows', [point(when, nowMs, 1, version)]);
+  expect(await clocked.rows("SELECT host FROM life.rows WHERE host LIKE 'denied%'")).toEqual([]);
 });
 
 describe('behind a proxy', () => {

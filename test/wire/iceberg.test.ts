@@ -12,6 +12,7 @@ import {
 } from '@aws-sdk/client-timestream-write';
 import { beforeAll, expect, test } from 'vitest';
 import { awsSigner } from '../support/aws-signer.ts';
+import { point } from '../support/clocked-server.ts';
 import {
   callCatalog,
   filesClient,
@@ -19,7 +20,6 @@ import {
   objectAt,
   readFile,
 } from '../support/iceberg-client.ts';
-import { point } from '../support/life.ts';
 import { rowsOf } from '../support/rows.ts';
 import { sharedTessera } from '../support/shared-tessera.ts';
 

@@ -11,27 +11,32 @@ import {
   TimestreamQueryClient,
 } from '@aws-sdk/client-timestream-query';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { type Life, point, resetLife, retention } from '../support/life.ts';
+import {
+  type ClockedServer,
+  point,
+  resetClockedServer,
+  retention,
+} from '../support/clocked-server.ts';
 
 const QueryInsights = { Mode: 'ENABLED_WITH_RATE_CONTROL' } as const;
 const HOUR = 3_600_000_000_000;
 const FUTURE = HOUR / 4;
 
-let life: Life;
+let clocked: ClockedServer;
 const clients: TimestreamQueryClient[] = [];
 beforeAll(async () => {
-  life = await resetLife();
-  await life.createTable('year', retention(1, 365));
-  await life.createTable('keyed', {
+  clocked = await resetClockedServer();
+  await clocked.createTable('year', retention(1, 365));
+  await clocked.createTable('keyed', {
     ...retention(6, 30),
     Schema: {
       CompositePartitionKey: [{ Type: 'DIMENSION', Name: 'host', EnforcementInRecord: 'REQUIRED' }],
     },
   });
-  const now = await life.now();
+  const now = await clocked.now();
   const records = ['a', 'b', 'c'].map((host, at) => point(host, now - at, at));
-  await life.write('year', records);
-  await life.write('keyed', records);
+  await clocked.write('year', records);
+  await clocked.write('keyed', records);
 });
 afterAll(async () => {
   for (const client of clients) client.destroy();
@@ -41,7 +46,7 @@ afterAll(async () => {
  * A client for a region of its own, because the rate of QueryInsights is limited for each region.
  */
 function newClient(): { readonly client: TimestreamQueryClient; readonly region: string } {
-  const { url: endpoint, accessKeyId, secretAccessKey } = life.server;
+  const { url: endpoint, accessKeyId, secretAccessKey } = clocked.server;
   const region = `test-${clients.length}`;
   const credentials = { accessKeyId, secretAccessKey };
   const client = new TimestreamQueryClient({ endpoint, region, credentials, maxAttempts: 1 });

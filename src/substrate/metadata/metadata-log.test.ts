@@ -356,10 +356,10 @@ async function crashSomewhere(seed: number): Promise<void> {
   const disk = new FaultyDisk();
   await disk.makeDirectory('/logs');
   await disk.makeDirectory('/extents');
-  let lives = 0;
+  let openings = 0;
   const open = async () => {
-    const life = ++lives;
-    const lease = { stillHeld: () => life === lives };
+    const opening = ++openings;
+    const lease = { stillHeld: () => opening === openings };
     const directories = { directory: '/logs', extents: '/extents' };
     const options = { ...directories, disk, clock: systemClock, random, lease };
     const logs = new LocalLogs({ ...options, segmentBytes: 256 });
@@ -393,7 +393,7 @@ async function crashSomewhere(seed: number): Promise<void> {
       await new Promise((resolve) => setImmediate(resolve));
     disk.powerCut('torn', random);
     running = false;
-    lives += 1;
+    openings += 1;
     await writing;
   }
 }

@@ -2,7 +2,7 @@
  * Tests the rules of jetstream-lane.ts: owners overtake each other on lanes that lose, delay and
  * reorder messages. Every reader must find each acknowledged entry exactly once, in order.
  *
- * Each run has a seed of its own. TESSERA_SIM_LIVES is their number.
+ * Each run has a seed of its own. TESSERA_SIM_RUNS is their number.
  */
 import { describe, expect, it } from 'vitest';
 import { testSetting } from '../../../test/harness/environment.ts';
@@ -17,7 +17,7 @@ import { EntryReader } from './jetstream-reader.ts';
 import { firstPosition, takeOver } from './jetstream-takeover.ts';
 import { LogDiverged, LogTrimmed, StaleWriter } from './log.ts';
 
-const RUNS = Number(testSetting('TESSERA_SIM_LIVES') ?? 20);
+const RUNS = Number(testSetting('TESSERA_SIM_RUNS') ?? 20);
 /** Longer than a lost message can be delayed. */
 const LATE_MS = 6000;
 const LIMIT_MS = 300_000;

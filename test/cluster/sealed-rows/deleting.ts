@@ -4,8 +4,13 @@
  */
 import { randomBytes } from 'node:crypto';
 import { beforeAll, describe, expect, it } from 'vitest';
+import {
+  type ClockedServer,
+  clockedServerOf,
+  createDatabase,
+  point,
+} from '../../support/clocked-server.ts';
 import { CLUSTER_ZONES } from '../../support/cluster.ts';
-import { createDatabase, type Life, lifeOn, point } from '../../support/life.ts';
 import { rowsOf } from '../../support/rows.ts';
 import { tracesInCluster } from '../../support/traces.ts';
 import { advance, cluster } from '../shared-cluster.ts';
@@ -15,22 +20,22 @@ const ROWS = 800;
 const MINUTE = 60_000;
 
 describe('DELETE in a cluster', () => {
-  let life: Life;
+  let clocked: ClockedServer;
   beforeAll(async () => {
     const member = cluster.member('a');
     // Another topic may have made it.
     await createDatabase(member).catch((error: Error) =>
       expect(error.name).toBe('ConflictException'),
     );
-    life = { ...lifeOn(member), advance };
-    await life.createTable('wrong');
+    clocked = { ...clockedServerOf(member), advance };
+    await clocked.createTable('wrong');
     // The rows of the first day are in objects when those of the second one are still in memory.
     for (let day = 0; day < 2; day++) {
-      const now = await life.now();
+      const now = await clocked.now();
       const rows = Array.from({ length: ROWS }, (_, at) => {
         return point(`h${at % HOSTS}`, now - at * (MINUTE / 4), at);
       });
-      await life.write('wrong', rows);
+      await clocked.write('wrong', rows);
       if (day === 0) await advance('1d');
     }
   });
@@ -61,11 +66,11 @@ describe('DELETE in a cluster', () => {
     // Compression leaves strings without repetition unchanged.
     const secret = randomBytes(40).toString('base64url');
     const write = async () => {
-      const now = await life.now();
+      const now = await clocked.now();
       const rows = Array.from({ length: ROWS }, (_, at) => point(`h${at % HOSTS}`, now - at, at));
-      await life.write('people', [...rows, point(secret, now, 0)]);
+      await clocked.write('people', [...rows, point(secret, now, 0)]);
     };
-    await life.createTable('people');
+    await clocked.createTable('people');
     await write();
     await advance('1d');
     await write();

@@ -4,8 +4,14 @@
  */
 import { WriteRecordsCommand } from '@aws-sdk/client-timestream-write';
 import { beforeAll, describe, expect, it } from 'vitest';
+import {
+  type ClockedServer,
+  clockedServerOf,
+  createDatabase,
+  point,
+  retention,
+} from '../../support/clocked-server.ts';
 import { CLUSTER_ZONES } from '../../support/cluster.ts';
-import { createDatabase, type Life, lifeOn, point, retention } from '../../support/life.ts';
 import { metric } from '../../support/metric.ts';
 import { rowsOf } from '../../support/rows.ts';
 import type { Tessera } from '../../support/tessera.ts';
@@ -18,18 +24,18 @@ const HOUR = 3_600_000;
 const MOMENT_ROWS = 100;
 
 describe('a tile with a high write rate', () => {
-  let life: Life;
+  let clocked: ClockedServer;
   beforeAll(async () => {
     const member = cluster.member('a');
     await createDatabase(member);
-    life = { ...lifeOn(member), advance };
+    clocked = { ...clockedServerOf(member), advance };
   });
 
   it('is cut in space, and then several members share its load', async () => {
     const members = CLUSTER_ZONES.map((zone) => cluster.member(zone));
     const taken = () =>
       Promise.all(members.map(({ url }) => metric(url, 'tessera_memory_rows_written_total')));
-    const startMs = (await life.now()) - HOUR;
+    const startMs = (await clocked.now()) - HOUR;
     let moments = 0;
     /** Writes rows with the same timestamp, each in its own series. */
     const writeMoment = async (member: Tessera) => {
@@ -56,10 +62,10 @@ describe('a tile with a high write rate', () => {
     /** The tiles, side by side in space, that will take the next rows. */
     const tilesOfNext = async () => {
       const sql = `SELECT * FROM life.wide WHERE time >= from_milliseconds(${startMs + moments})`;
-      return Number(/(\d+) of \d+ tiles/.exec(await life.explain(sql))?.[1]);
+      return Number(/(\d+) of \d+ tiles/.exec(await clocked.explain(sql))?.[1]);
     };
 
-    await life.createTable('wide');
+    await clocked.createTable('wide');
     expect(await tilesOfNext()).toBe(1);
     expect(await sharesOfNext()).toEqual([MOMENT_ROWS]);
     const loaded = async () => {
@@ -81,7 +87,7 @@ describe('a tile with a high write rate', () => {
   });
 
   it('writes and queries continue while tiles are cut and split', async () => {
-    const { rows, tiles, tilesOfOneMeasure } = await writeWhileCut(life);
+    const { rows, tiles, tilesOfOneMeasure } = await writeWhileCut(clocked);
     expect(tiles).toBeGreaterThan(rows / TILE_ROWS / 4);
     // Tiles that are pruned by measure name are adjacent to the others in space.
     expect(tilesOfOneMeasure).toBeLessThan(tiles);
@@ -91,22 +97,22 @@ describe('a tile with a high write rate', () => {
     'a customer-defined partition key prunes tiles after a split in space: %s',
     async (EnforcementInRecord) => {
       const table = EnforcementInRecord.toLowerCase();
-      await life.createTable(table, {
+      await clocked.createTable(table, {
         ...retention(12, 30),
         Schema: {
           CompositePartitionKey: [{ Type: 'DIMENSION', Name: 'host', EnforcementInRecord }],
         },
       });
-      const now = await life.now();
+      const now = await clocked.now();
       const hosts = Array.from({ length: 50 }, (_, at) => `h${at}`);
       const of = (ms: number) => hosts.map((host) => point(host, now + ms, 1));
       const full = TILE_ROWS / hosts.length;
-      await life.write(table, Array.from({ length: full }, (_, ms) => of(ms)).flat());
-      await life.advance('1s'); // A full tile with a high write rate is cut in time, and the upper tile is cut in space.
-      await life.write(table, of(full));
+      await clocked.write(table, Array.from({ length: full }, (_, ms) => of(ms)).flat());
+      await clocked.advance('1s'); // A full tile with a high write rate is cut in time, and the upper tile is cut in space.
+      await clocked.write(table, of(full));
       const above = `SELECT count(*) FROM life.${table} WHERE time >= from_milliseconds(${now + full})`;
       const tiles = async (sql: string) => {
-        const plan = await life.explain(sql);
+        const plan = await clocked.explain(sql);
         const [, read, all] = /: (\d+) of (\d+) tiles/.exec(plan) ?? [];
         return { read: Number(read), all: Number(all), plan };
       };
@@ -116,27 +122,31 @@ describe('a tile with a high write rate', () => {
       expect(one.plan).toContain('host in [h7]');
       expect(one.read).toBeLessThanOrEqual(2); // a cut may go through the series of a host
       expect(one.all).toBe(every.all);
-      expect(await life.rows(`${above} AND host = 'h7'`)).toEqual([['1']]);
-      expect(await life.rows(`SELECT count(*) FROM life.${table} WHERE host = 'h7'`)).toEqual([
+      expect(await clocked.rows(`${above} AND host = 'h7'`)).toEqual([['1']]);
+      expect(await clocked.rows(`SELECT count(*) FROM life.${table} WHERE host = 'h7'`)).toEqual([
         [`${full + 1}`],
       ]);
-      await life.advance('14h');
-      await expect.poll(() => life.metric('tessera_memory_rows')).toBe(0);
-      expect(await life.rows(`SELECT count(*) FROM life.${table} WHERE host = 'h7'`)).toEqual([
+      await clocked.advance('14h');
+      await expect.poll(() => clocked.metric('tessera_memory_rows')).toBe(0);
+      expect(await clocked.rows(`SELECT count(*) FROM life.${table} WHERE host = 'h7'`)).toEqual([
         [`${full + 1}`],
       ]);
       const totals = `SELECT count(*), sum(measure_value::bigint) FROM life.${table}`;
       const rows = `${TILE_ROWS + hosts.length}`;
-      expect(await life.rows(totals)).toEqual([[rows, rows]]);
+      expect(await clocked.rows(totals)).toEqual([[rows, rows]]);
       if (EnforcementInRecord === 'REQUIRED') return;
       const bare = {
         ...point('x', now + 13 * HOUR, 5),
         Dimensions: [{ Name: 'site', Value: 's' }],
       };
-      await life.write(table, [bare]);
-      expect(await life.rows(`SELECT site FROM life.${table} WHERE host IS NULL`)).toEqual([['s']]);
-      await life.advance('14h');
-      expect(await life.rows(`SELECT site FROM life.${table} WHERE host IS NULL`)).toEqual([['s']]);
+      await clocked.write(table, [bare]);
+      expect(await clocked.rows(`SELECT site FROM life.${table} WHERE host IS NULL`)).toEqual([
+        ['s'],
+      ]);
+      await clocked.advance('14h');
+      expect(await clocked.rows(`SELECT site FROM life.${table} WHERE host IS NULL`)).toEqual([
+        ['s'],
+      ]);
     },
   );
 });

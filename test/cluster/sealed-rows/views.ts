@@ -3,8 +3,8 @@
  * after the loss of the member that refreshes it.
  */
 import { beforeAll, describe, expect, it } from 'vitest';
+import { clockedServerOf, createDatabase, point, retention } from '../../support/clocked-server.ts';
 import { CLUSTER_ZONES } from '../../support/cluster.ts';
-import { createDatabase, lifeOn, point, retention } from '../../support/life.ts';
 import { metricOf } from '../../support/metric-of.ts';
 import type { Zone } from '../../support/nats-servers.ts';
 import { advance, cluster } from '../shared-cluster.ts';
@@ -17,7 +17,7 @@ const SOON = { timeout: 60_000, interval: 250 };
 const REFRESHED = 'tessera_view_bins_refreshed_total';
 
 describe('a materialized view in a cluster', () => {
-  const at = (zone: Zone) => lifeOn(cluster.member(zone));
+  const at = (zone: Zone) => clockedServerOf(cluster.member(zone));
   const total = (name: string, zones = CLUSTER_ZONES) => metricOf(zones.map(cluster.member), name);
   /** The sum of each host and hour, by the hour's offset from `firstMs`. */
   const sums = new Map<string, number>();

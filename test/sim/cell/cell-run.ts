@@ -226,7 +226,7 @@ class CellRun {
       statements: this.#mutations.statements,
       erasures: this.#auditor.erasuresVerified,
       runs: this.schedule.runs,
-      tables: this.#dropped.lives,
+      tables: this.#dropped.incarnations,
       restoredRows: this.#restored.rowsCompared,
       manifests: this.#auditor.manifests.size,
       markerChanges: this.#marked?.changes ?? 0,

@@ -15,7 +15,7 @@ const RetentionProperties = {
 
 export class DroppedTable {
   readonly violations: string[] = [];
-  lives = 0;
+  incarnations = 0;
   #sdk: SimSdk;
   #name = 'brief';
   #isNameFree = true;
@@ -37,12 +37,12 @@ export class DroppedTable {
   }
 
   async begin(): Promise<void> {
-    this.lives += 1;
+    this.incarnations += 1;
     this.#rows = 0;
-    if (!this.#isNameFree) this.#name = `brief-${this.lives}`;
+    if (!this.#isNameFree) this.#name = `brief-${this.incarnations}`;
     this.#isNameFree = true;
     this.#note(await this.#sdk.call('CreateTable', { ...this.#table, RetentionProperties }));
-    this.#sdk.trace(`client: ${this.#name} is created, for its life ${this.lives}`);
+    this.#sdk.trace(`client: ${this.#name} is created, for its incarnation ${this.incarnations}`);
     await this.#write();
   }
 
@@ -81,32 +81,32 @@ export class DroppedTable {
   async #write(): Promise<void> {
     const { random, nowMs } = this.#sdk;
     const count = 1 + random.integer(20);
-    const life = this.lives;
-    const doubtful = this.#doubtful.get(life) ?? 0;
+    const incarnation = this.incarnations;
+    const doubtful = this.#doubtful.get(incarnation) ?? 0;
     const { isClean } = await this.#sdk.call('WriteRecords', {
       ...this.#table,
       CommonAttributes: {
         MeasureName: 'v',
-        MeasureValue: `${life}`,
+        MeasureValue: `${incarnation}`,
         MeasureValueType: 'BIGINT',
         Time: `${Math.floor(nowMs)}`,
       },
       Records: Array.from({ length: count }, (_, at) => ({
-        Dimensions: [{ Name: 'row', Value: `${life} ${this.#rows + doubtful + at}` }],
+        Dimensions: [{ Name: 'row', Value: `${incarnation} ${this.#rows + doubtful + at}` }],
       })),
     });
     if (isClean) this.#rows += count;
-    else this.#doubtful.set(life, doubtful + count);
+    else this.#doubtful.set(incarnation, doubtful + count);
   }
 
   async check(): Promise<void> {
     const sql = `SELECT measure_value::bigint, count(*) FROM sim."${this.#name}" GROUP BY 1`;
-    for (const [life, count] of await this.#sdk.query(sql)) {
-      const least = Number(life) === this.lives ? this.#rows : 0;
-      const most = least + (this.#doubtful.get(Number(life)) ?? 0);
+    for (const [incarnation, count] of await this.#sdk.query(sql)) {
+      const least = Number(incarnation) === this.incarnations ? this.#rows : 0;
+      const most = least + (this.#doubtful.get(Number(incarnation)) ?? 0);
       if (Number(count) >= least && Number(count) <= most) continue;
-      const what = `has ${count} rows of life ${life}, not ${least} to ${most}`;
-      this.violations.push(`life ${this.lives} of ${this.#name} ${what}`);
+      const what = `has ${count} rows of incarnation ${incarnation}, not ${least} to ${most}`;
+      this.violations.push(`incarnation ${this.incarnations} of ${this.#name} ${what}`);
     }
   }
 }

@@ -2,7 +2,7 @@
  * `npm run sim`: runs simulated cells, one for each seed, and stops at the first violation.
  *
  *     npm run sim -- --seed 7                the event trace of one run
- *     npm run sim -- --seed 1 --lives 50     fifty runs, with a line for each
+ *     npm run sim -- --seed 1 --runs 50     fifty runs, with a line for each
  *     npm run sim -- --seed 1 --bug wal-overtrimmed --fault 'a member is killed' --fault 'hours pass'
  */
 import { parseArgs } from 'node:util';
@@ -10,7 +10,7 @@ import { type CellReport, runCell } from './cell-run.ts';
 import { type BugName, INJECTED_BUGS } from './injected-bugs.ts';
 
 const USAGE =
-  'usage: npm run sim -- [--seed N] [--steps N] [--lives N] [--bug NAME] [--fault NAME]…';
+  'usage: npm run sim -- [--seed N] [--steps N] [--runs N] [--bug NAME] [--fault NAME]…';
 const HOUR_MS = 3_600_000;
 
 function write(line: string): void {
@@ -39,7 +39,7 @@ function readOptions() {
       options: {
         seed: { type: 'string', default: '1' },
         steps: { type: 'string', default: '100' },
-        lives: { type: 'string', default: '1' },
+        runs: { type: 'string', default: '1' },
         bug: { type: 'string' },
         fault: { type: 'string', multiple: true },
       },
@@ -59,10 +59,10 @@ if (options.bug !== undefined && bug === undefined) {
   );
 }
 const [first, steps] = [countOf('seed', options.seed), countOf('steps', options.steps)];
-const lives = countOf('lives', options.lives);
-for (let seed = first; seed < first + lives; seed++) {
+const runs = countOf('runs', options.runs);
+for (let seed = first; seed < first + runs; seed++) {
   const lines: string[] = [];
-  const trace = lives === 1 ? write : (line: string): void => void lines.push(line);
+  const trace = runs === 1 ? write : (line: string): void => void lines.push(line);
   try {
     const startMs = process.cpuUsage().user / 1000;
     // Injected bugs are tuned to cells without roles, which also keep every fourth seed.

@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { lifeOn, point, startLife } from '../../support/life.ts';
+import { clockedServerOf, point, startClockedServer } from '../../support/clocked-server.ts';
 import { runCommand, startTessera } from '../../support/tessera.ts';
 import { store } from '../shared-s3-server.ts';
 
@@ -18,7 +18,7 @@ test('a backup resumes after a store outage, and can be restored', async () => {
     TESSERA_BACKUP_ACCESS_KEY: credentials.accessKeyId,
     TESSERA_BACKUP_SECRET_KEY: credentials.secretAccessKey,
   };
-  const life = await startLife({
+  const clocked = await startClockedServer({
     args: [
       '--backup',
       target,
@@ -35,15 +35,15 @@ test('a backup resumes after a store outage, and can be restored', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'tessera-'));
   try {
     const copied = () =>
-      expect.poll(() => life.metric('tessera_backup_lag_seconds'), { timeout: 90_000 }).toBe(0);
-    await life.createTable('kept');
-    await life.write('kept', [point('a', await life.now(), 1)]);
+      expect.poll(() => clocked.metric('tessera_backup_lag_seconds'), { timeout: 90_000 }).toBe(0);
+    await clocked.createTable('kept');
+    await clocked.write('kept', [point('a', await clocked.now(), 1)]);
     await copied();
     await store.kill();
-    await life.write('kept', [point('b', await life.now(), 2)]);
+    await clocked.write('kept', [point('b', await clocked.now(), 2)]);
     await store.start();
     await copied();
-    await life.server.kill();
+    await clocked.server.kill();
 
     expect((await runCommand(['backup', 'verify', target], environment)).code).toBe(0);
     const keyless = { ...environment, TESSERA_BACKUP_KEY: '' };
@@ -58,11 +58,11 @@ test('a backup resumes after a store outage, and can be restored', async () => {
     const restore = ['backup', 'restore', target, '--into', into];
     expect((await runCommand(restore, changed)).stderr).toBe('');
     const restored = await startTessera({ dataDir: into });
-    const rows = lifeOn(restored).rows('SELECT host FROM life.kept ORDER BY host');
+    const rows = clockedServerOf(restored).rows('SELECT host FROM life.kept ORDER BY host');
     await expect(rows).resolves.toEqual([['a'], ['b']]);
     await restored.stop();
   } finally {
-    await life.server.dispose();
+    await clocked.server.dispose();
     await rm(directory, { recursive: true, force: true });
   }
 });

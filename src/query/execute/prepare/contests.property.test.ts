@@ -25,7 +25,7 @@ import {
 
 const VERSIONS = [1, 2, 3];
 
-interface Life {
+interface History {
   readonly first: readonly Row[];
   /** Number of the first rows that are in one object. The others are in a second one. */
   readonly objectRows: number;
@@ -40,7 +40,7 @@ interface Life {
   readonly isAllHot: boolean;
 }
 
-const life: fc.Arbitrary<Life> = fc.record({
+const history: fc.Arbitrary<History> = fc.record({
   first: rows,
   objectRows: fc.nat({ max: 120 }),
   rounds: fc.array(fc.record({ upserts: changes, added: rows }), { minLength: 1, maxLength: 3 }),
@@ -48,7 +48,10 @@ const life: fc.Arbitrary<Life> = fc.record({
   isAllHot: fc.boolean(),
 });
 
-async function live(database: Database, { first, objectRows, rounds, versions, isAllHot }: Life) {
+async function replay(
+  database: Database,
+  { first, objectRows, rounds, versions, isAllHot }: History,
+) {
   let written = 0;
   const writeAll = async (all: readonly Row[]): Promise<void> => {
     const numbered = all.map((row) => ({ row, version: versions[written++ % versions.length] }));
@@ -81,15 +84,15 @@ async function live(database: Database, { first, objectRows, rounds, versions, i
 }
 
 /** Checks random statements against random histories of a table. */
-async function inLives<T>(
+async function inHistories<T>(
   statements: fc.Arbitrary<T>,
   check: (database: Database, statement: T) => Promise<unknown>,
 ): Promise<void> {
   const some = fc.array(statements, { minLength: 8, maxLength: 8 });
   await fc.assert(
-    fc.asyncProperty(life, some, async (one, all) => {
+    fc.asyncProperty(history, some, async (one, all) => {
       await withDatabase(async (database) => {
-        await live(database, one);
+        await replay(database, one);
         const plan = await database.explain('SELECT count(*) FROM iot.sensors');
         expect(plan).toMatch(/Tile kernel 1: .*; 1 tiles merged by version; /);
         for (const statement of all) await check(database, statement);
@@ -100,29 +103,29 @@ async function inLives<T>(
 }
 
 test('groups and aggregates are the same', async () => {
-  await inLives(query, (database, each) => expectSameGroups(database, each));
+  await inHistories(query, (database, each) => expectSameGroups(database, each));
 });
 
 test('many small parts have the groups of one', async () => {
-  await inLives(query, (database, each) => expectSameGroups(database, each, ['divided']));
+  await inHistories(query, (database, each) => expectSameGroups(database, each, ['divided']));
 });
 
 test('objects that are not decoded are compared by the rows they share with others', async () => {
-  await inLives(query, (database, each) => expectSameGroups(database, each, ['cold-default']));
+  await inHistories(query, (database, each) => expectSameGroups(database, each, ['cold-default']));
 });
 
 test('results that need no SQL are in the same order', async () => {
-  await inLives(ordered, (database, sql) => expectSameRows(database, sql, { isOrdered: true }));
+  await inHistories(ordered, (database, sql) => expectSameRows(database, sql, { isOrdered: true }));
 });
 
 test('rows as they are are the same, and in the same order', async () => {
-  await inLives(rowQuery, (database, { sql, isOrdered }) =>
+  await inHistories(rowQuery, (database, { sql, isOrdered }) =>
     expectSameRows(database, sql, { isOrdered }),
   );
 });
 
 test('kernels inside of larger statements change no rows', async () => {
-  await inLives(fc.constantFrom(...AROUND), (database, sql) =>
+  await inHistories(fc.constantFrom(...AROUND), (database, sql) =>
     expectSameRows(database, sql, { mayFail: true }),
   );
 });

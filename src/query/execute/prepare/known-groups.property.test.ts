@@ -23,12 +23,12 @@ const statement = fc
   .map(({ items, condition: where }) => `SELECT ${items.join(', ')} FROM iot.sensors ${where}`);
 
 /** The rows of three periods: two are objects, the last is in memory, and some of it comes late. */
-const life = fc.record({ periods: fc.tuple(rows, rows, rows), late: rows });
+const history = fc.record({ periods: fc.tuple(rows, rows, rows), late: rows });
 
 test('numbers of rows and their times are those of the rows', async () => {
   await fc.assert(
     fc.asyncProperty(
-      life,
+      history,
       fc.array(statement, { minLength: 8, maxLength: 8 }),
       async ({ periods, late }, statements) => {
         await withDatabase(async (database) => {

@@ -1,6 +1,4 @@
-/**
- * A server with a manual clock and small tiles, which runs days of the row lifecycle in seconds.
- */
+/** A server with a manual clock and small tiles, on which days pass in seconds. */
 import { existsSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -19,7 +17,7 @@ import { startTessera, type Tessera } from './tessera.ts';
 
 const DATABASE = 'life';
 
-export interface Life {
+export interface ClockedServer {
   readonly server: Tessera;
   /** The server's clock, in milliseconds. */
   now(): Promise<number>;
@@ -38,18 +36,18 @@ export interface Life {
   bucketFiles(bucket: string): Promise<readonly string[]>;
 }
 
-export async function startLife(options: {
+export async function startClockedServer(options: {
   readonly tileRows?: number;
   readonly dataDir?: string;
   readonly args?: readonly string[];
-}): Promise<Life> {
+}): Promise<ClockedServer> {
   const { tileRows = 100, dataDir, args = [] } = options;
   const server = await startTessera({
     ...(dataDir !== undefined && { dataDir }),
     args: ['--clock', 'manual', '--tile-rows', String(tileRows), ...args],
   });
   if (dataDir === undefined) await createDatabase(server);
-  return lifeOn(server);
+  return clockedServerOf(server);
 }
 
 let workerServer: Promise<Tessera> | undefined;
@@ -58,13 +56,13 @@ let workerServer: Promise<Tessera> | undefined;
  * Resets the server that all files of this test worker use in turn. It keeps its data in memory, so
  * it suits the tests that move the clock, but neither restart a server nor look at its files.
  */
-export async function resetLife(): Promise<Life> {
+export async function resetClockedServer(): Promise<ClockedServer> {
   const args = ['--in-memory', '--clock', 'manual', '--tile-rows', '100'];
   workerServer ??= startTessera({ args, endsWithParent: true });
   const server = await workerServer;
   await clock(server, '/reset', '');
   await createDatabase(server);
-  return lifeOn(server);
+  return clockedServerOf(server);
 }
 
 export async function createDatabase(server: Tessera): Promise<void> {
@@ -72,8 +70,8 @@ export async function createDatabase(server: Tessera): Promise<void> {
 }
 
 /** Wraps a server that already has the manual clock and the database. */
-export function lifeOn(server: Tessera): Life {
-  const rows: Life['rows'] = (sql) => rowsOf(server.query, sql);
+export function clockedServerOf(server: Tessera): ClockedServer {
+  const rows: ClockedServer['rows'] = (sql) => rowsOf(server.query, sql);
   return {
     server,
     rows,
