@@ -125,7 +125,9 @@ function route(token: string, path: string, handle: BufferedRoute['handle']): Bu
     handle,
     admit({ headers }) {
       if (isMemberToken(headers[MEMBER_TOKEN_HEADER], token)) return undefined;
-      return errorPage(new ServiceError('AccessDeniedException', 'This is for members only.'));
+      const text =
+        'This is for members only. All processes of a cluster need the same access keys.';
+      return errorPage(new ServiceError('AccessDeniedException', text));
     },
     formatError: errorPage,
   };

@@ -30,6 +30,8 @@ export interface Deployment {
 /** The flags that make a deployment a cell, and the port at which the cells file has it. */
 export interface HomeCell {
   readonly flags: readonly string[];
+  /** The credentials file, which workers need too. */
+  readonly keys: string;
   readonly port: number;
 }
 
@@ -80,7 +82,8 @@ export const threeZones: StartDeployment = async (_directory, nowMs, cell) => {
   const target = 's3://backups/fleet';
   const { accessKeyId, secretAccessKey } = s3.credentials;
   const store = `--backup-endpoint ${s3.endpoint} --backup-access-key ${accessKeyId} --backup-secret-key ${secretAccessKey}`;
-  const cluster = await startCluster(`${SETTINGS} --deployment cell`.split(' '), {
+  const common = `${SETTINGS} --deployment cell`.split(' ');
+  const cluster = await startCluster([...common, '--credentials-file', cell.keys], {
     s3,
     workers: WORKERS,
     argsOf: (zone) => [

@@ -23,7 +23,7 @@ export class Visitor {
 
   private constructor(files: readonly string[], port: number, away: Tessera) {
     this.#files = files;
-    this.home = { flags: [...files, '--cell', 'home'], port };
+    this.home = { flags: [...files, '--cell', 'home'], keys: files.at(-1)!, port };
     this.away = away;
   }
 
@@ -57,7 +57,7 @@ export class Visitor {
       `INSERT INTO trip.log SELECT bin(now(), 1d), '${visit} ' || CAST(n AS varchar), ${visit}
        FROM UNNEST(sequence(1, ${ROWS})) AS stops (n)`,
     );
-    const args = [KEY.accountId, '--to', visit % 2 ? 'home' : 'away', '--keep', '0'];
+    const args = [KEY.accountId, '--to', visit % 2 ? 'home' : 'away', '--keep', '0', '--leave-files'];
     await retried(async () => {
       const { code, stderr } = await runCommand(['cells', 'move', ...args, ...this.#files]);
       if (code !== 0) throw new Error(stderr);
