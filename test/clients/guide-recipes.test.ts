@@ -386,6 +386,7 @@ function parquetRows(bytes: Iterable<number>) {
 
 test('import-export.md: German numbers and local times survive import and export', async () => {
   shell(recipe('import-export', '> halle.csv'));
+  shell(recipe('import-export', '--to ./means'));
   for (const table of ['sensors', 'sensors_copy']) {
     const sql = `SELECT time, Standort, Linie, Temperatur, Teile FROM plant.${table} ORDER BY time`;
     expect(await rows(sql)).toEqual([
@@ -393,7 +394,6 @@ test('import-export.md: German numbers and local times survive import and export
       ['2026-12-18 07:01:00.000000000', 'Köln', '7', '21.75', '1262'],
     ]);
   }
-  shell(recipe('import-export', '--to ./means'));
   const filesIn = (name: string) =>
     readdirSync(join(directory.path, name))
       .filter((file) => file !== 'tessera-export.json')

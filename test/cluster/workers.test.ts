@@ -111,10 +111,15 @@ test('workers run PromQL', async () => {
   expect(await onWorkers(() => member.promql(PROMQL, 13))).toEqual(promqlAlone);
 });
 
-test('workers keep the columns that are read repeatedly', async () => {
-  const sql = 'SELECT sum(step) FROM lab.hosts WHERE celsius > 20';
+test.each([
+  [
+    'column_cache',
+    'SELECT sum(s) FROM (SELECT device, bin(time, 1h), max(step) AS s FROM lab.hosts GROUP BY 1, 2)',
+  ],
+  ['object_cache', 'SELECT sum(step) FROM lab.hosts WHERE celsius > 20'],
+])('workers keep what is read repeatedly in their %s', async (cache, sql) => {
   const expected = await member.sql(`/*+ NO_FAST_PATHS */ ${sql}`);
-  const hits = () => metricOf(workers, 'tessera_memory_cache_hits_total{cache="column_cache"');
+  const hits = () => metricOf(workers, `tessera_memory_cache_hits_total{cache="${cache}"`);
   const before = await hits();
   const results: unknown[] = [];
   const repeat = async () => results.push(await member.sql(sql)) && hits();

@@ -57,7 +57,14 @@ export class Visitor {
       `INSERT INTO trip.log SELECT bin(now(), 1d), '${visit} ' || CAST(n AS varchar), ${visit}
        FROM UNNEST(sequence(1, ${ROWS})) AS stops (n)`,
     );
-    const args = [KEY.accountId, '--to', visit % 2 ? 'home' : 'away', '--keep', '0', '--leave-files'];
+    const args = [
+      KEY.accountId,
+      '--to',
+      visit % 2 ? 'home' : 'away',
+      '--keep',
+      '0',
+      '--leave-files',
+    ];
     await retried(async () => {
       const { code, stderr } = await runCommand(['cells', 'move', ...args, ...this.#files]);
       if (code !== 0) throw new Error(stderr);
