@@ -10,7 +10,7 @@
  * materialized view with stored and stale bins.
  */
 import { spawn, spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -51,7 +51,18 @@ const VIEWS = [
   `CREATE VIEW ${DATABASE}.totals AS SELECT host, sum(n) AS n FROM ${DATABASE}.hourly GROUP BY 1`,
   `CREATE MATERIALIZED VIEW ${DATABASE}.coarse AS DOWNSAMPLE ${DATABASE}.loaded EVERY 5m`,
 ];
+/** The server is killed before it has saved these in a snapshot, compacted, or refreshed the view. */
+const LAST_CHANGES = [
+  ...['up', '"up$markers"'].map(
+    (table) =>
+      `CREATE TABLE ${DATABASE}.${table} AS SELECT time, host, load FROM ${DATABASE}.fleet`,
+  ),
+  `DELETE FROM ${DATABASE}.up WHERE host <> 'h1'`,
+  `ALTER TABLE ${DATABASE}.up RENAME COLUMN host TO node`,
+  `DELETE FROM ${DATABASE}.hosts WHERE note = 'ü6'`,
+];
 const QUERIES = [
+  `SELECT node, count(*) FROM ${DATABASE}."up$markers" GROUP BY 1`,
   'SHOW DATABASES',
   `SHOW TABLES FROM ${DATABASE}`,
   `DESCRIBE ${DATABASE}.hosts`,
@@ -81,9 +92,15 @@ prepare();
 const program = join(root, 'bin', 'tessera.cjs');
 const folder = mkdtempSync(join(tmpdir(), 'tessera-released-'));
 try {
-  const server = await start(['--clock', 'manual', '--tile-rows', '100', '--resident-tiles', '0']);
+  const flags = ['--clock', 'manual', '--tile-rows', '100', '--resident-tiles', '0'];
+  const server = await start(flags);
   await fill(server.url);
   await server.stop();
+  const last = await start(flags);
+  await fillLogs(last.url);
+  await last.stop('SIGKILL');
+  for (const file of readdirSync(folder).filter((each) => /^(lock-|running)/.test(each)))
+    rmSync(join(folder, file));
   // The clock of the machine is two days behind, which must not matter for what is stored.
   rmSync(join(folder, 'clock.json'), { force: true });
   run('tar', ['-czf', join(target, 'data.tar.gz'), '-C', folder, '.']);
@@ -111,8 +128,8 @@ async function start(args) {
   const ended = new Promise((resolve) => child.on('exit', resolve));
   return {
     url,
-    async stop() {
-      child.kill('SIGTERM');
+    async stop(signal = 'SIGTERM') {
+      child.kill(signal);
       await ended;
     },
   };
@@ -161,12 +178,14 @@ async function fill(url) {
   for (const QueryString of VIEWS) await call(url, 'Query', { QueryString });
   await fetch(`${url}/clock/advance`, { method: 'POST', body: '{"by": "50h"}' });
   await wait(5000);
+}
+
+async function fillLogs(url) {
   await writeHosts(url, Date.now() - 1000, 'recent');
   for (const change of ALTERATIONS) await call(url, 'Query', { QueryString: change });
   // A client that does not know the new names.
   await writeHosts(url, Date.now() - 500, 'recent');
-  // The server stops before it has applied the deletion lists or refreshed the view.
-  await call(url, 'Query', { QueryString: `DELETE FROM ${DATABASE}.hosts WHERE note = 'ü6'` });
+  for (const QueryString of LAST_CHANGES) await call(url, 'Query', { QueryString });
 }
 
 async function writeHosts(url, endMs, TableName = 'hosts', hosts = 5) {

@@ -3,19 +3,19 @@ import type { TableId, TileId } from '../base/brand.ts';
 import type { CatalogState } from './catalog-state.ts';
 import { type AccountKey, OWN_ACCOUNT } from './entries.ts';
 import { isFenced } from './placement.ts';
-import type { CatalogRecord } from './records.ts';
+import { type CatalogRecord, recordsIn, type SingleRecord } from './records.ts';
 
 export function crossesFence(state: CatalogState, record: CatalogRecord): boolean {
   if (state.placements.size === 0) return false;
-  return changedAccounts(state, record).some(
-    (account) => account !== undefined && isFenced(state, account),
-  );
+  return recordsIn(record)
+    .flatMap((each) => changedAccounts(state, each))
+    .some((account) => account !== undefined && isFenced(state, account));
 }
 
 /** Records that keep all rows and let no further ones in change no account. */
 function changedAccounts(
   { tables, tiles }: CatalogState,
-  record: CatalogRecord,
+  record: SingleRecord,
 ): readonly (AccountKey | undefined)[] {
   const ofTable = (id: TableId | undefined) => (id === undefined ? id : tables.get(id)?.account);
   const ofTile = ({ tile }: { readonly tile: TileId }) => ofTable(tiles.tile(tile)?.table);

@@ -99,9 +99,10 @@ export {
   type OpenInsert,
   openInsert,
 } from './inserts.ts';
-export { listedTables, sharedSettings } from './marker-tables.ts';
+export { listedTables, markerSettings } from './marker-tables.ts';
 export {
   allViewsOf,
+  downsampledViews,
   finalBefore,
   finalBins,
   ignoredBins,
@@ -147,9 +148,13 @@ export {
   RECORDS_FORMAT,
   REPLACED_ROWS_FORMAT,
   type RestoredDefinition,
+  recordsIn,
+  type SingleRecord,
   SNAPSHOT_10_FORMAT,
   TABLE_RESTORE_FORMAT,
   type TileRecord,
+  TRANSACTION_FORMAT,
+  transactionOf,
   VIEWS_FORMAT,
 } from './records.ts';
 export { binsToReopen } from './reopened-bins.ts';

@@ -11,13 +11,13 @@ import {
 } from '../tiles/api.ts';
 import type { CatalogChange, TileChanges } from './catalog.ts';
 import { type CatalogState, tableOf, tablesOfAccount } from './catalog-state.ts';
-import type { CatalogRecord, TileRecord, TileSealedRecord } from './records.ts';
+import type { SingleRecord, TileRecord, TileSealedRecord } from './records.ts';
 import { tilesOf } from './tile-commit.ts';
 
 export function changesOf(
   before: CatalogState,
   after: CatalogState,
-  record: CatalogRecord,
+  record: SingleRecord,
 ): readonly CatalogChange[] {
   if (record.kind === 'account-placed')
     return tablesOfAccount(after, record.account).map((table) => ({
@@ -32,7 +32,7 @@ export function changesOf(
 function changeOf(
   before: CatalogState,
   after: CatalogState,
-  record: CatalogRecord,
+  record: SingleRecord,
 ): CatalogChange | undefined {
   switch (record.kind) {
     case 'table-created': {

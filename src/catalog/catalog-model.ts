@@ -132,6 +132,7 @@ export const catalogModel: MetadataModel<CatalogState, CatalogRecord> = {
     'database-given': 1,
     'account-placed': 1,
     'account-received': 1,
+    transaction: 1,
   },
   snapshot: {
     version: 13,

@@ -20,7 +20,7 @@ import type { DatabaseEntry, MagneticWrites, Retention, TableEntry, Tag, Tags } 
 import type { ErasureProgress } from './erasures.ts';
 import type { DescribedMetric } from './metric-descriptions.ts';
 import type { CommitsSince } from './recent-commits.ts';
-import type { CatalogRecord, TableChange, TileRecord } from './records.ts';
+import type { CatalogRecord, TableChange, TileRecord, Transaction } from './records.ts';
 import type { SavedView } from './saved-view.ts';
 import type {
   ScheduledQueryDefinition,
@@ -302,7 +302,7 @@ export interface Catalog {
    * `leavesUnknown` it rejects instead, which is safe only if nothing depends on the outcome.
    */
   changeTiles(
-    decide: (state: CatalogState) => TileRecord | undefined,
+    decide: (state: CatalogState) => TileRecord | Transaction<TileRecord> | undefined,
     options?: { readonly leavesUnknown?: boolean },
   ): Promise<boolean>;
 

@@ -75,6 +75,8 @@ export function foldCatalog(state: CatalogState, record: CatalogRecord): Catalog
       const changed = foldViews(foldTiles(state, record), record);
       return withBookkeeping(withSchemaChange(withImports(changed, record), record), record);
     }
+    case 'transaction':
+      return record.records.reduce(foldCatalog, state);
     case 'of-account':
       return foldAccount(state, record.account, record.record);
     case 'account-moved':

@@ -54,6 +54,7 @@ import {
   decideGiveDatabase,
   decideUpdateDatabase,
 } from './decide-database.ts';
+import { decideMarkers } from './decide-markers.ts';
 import {
   decideCreateScheduledQuery,
   decideDeleteScheduledQuery,
@@ -90,12 +91,18 @@ import {
   listTables,
   listTags,
 } from './list.ts';
-import { orphanedMarkers, sharedSettings } from './marker-tables.ts';
+import { orphanedMarkers } from './marker-tables.ts';
 import { type DescribedMetric, descriptionComments } from './metric-descriptions.ts';
 import { missingDatabase, missingResource } from './missing.ts';
 import { needsVersion2 } from './record-versions.ts';
 import type { AccountRecord, CatalogRecord } from './records.ts';
-import { EXPIRY_FORMAT, METRICS_FORMAT } from './records.ts';
+import {
+  EXPIRY_FORMAT,
+  METRICS_FORMAT,
+  type SingleRecord,
+  TRANSACTION_FORMAT,
+  transactionOf,
+} from './records.ts';
 import { type SavedView, withoutView, withView } from './saved-view.ts';
 import type { ScheduledQueryEntry } from './scheduled-query.ts';
 import { type NameCounts, unusedNamesComment } from './unused-names.ts';
@@ -198,7 +205,7 @@ export class FoldedAccount implements AccountCatalog {
 
   async createTable(request: CreateTable): Promise<TableEntry> {
     const atMs = this.#nowMs;
-    if (this.#hasMarkers(request)) await this.#deleteOrphan(markersOf(request));
+    if (this.findTable(markersOf(request))) await this.#deleteOrphan(markersOf(request));
     const state = await this.#change((state) => decideCreateTable(state, request, atMs));
     return assertDefined(findTable(state, request), 'the new table');
   }
@@ -206,10 +213,6 @@ export class FoldedAccount implements AccountCatalog {
   async updateTable(request: UpdateTable): Promise<TableEntry> {
     const atMs = this.#nowMs;
     const state = await this.#change((state) => decideUpdateTable(state, request, atMs));
-    if (this.#hasMarkers(request)) {
-      const settings = { ...markersOf(request), ...sharedSettings(this.table(request)) };
-      await this.#follow((now) => decideUpdateTable(now, settings, atMs));
-    }
     return assertDefined(findTable(state, request), 'the updated table');
   }
 
@@ -220,21 +223,11 @@ export class FoldedAccount implements AccountCatalog {
       if (decision === undefined || decision instanceof Error) return decision;
       return veto?.(state, changedAccount(state, decision)) ?? decision;
     });
-    const { change } = request;
-    const alter = (own: AlterTable['change']) =>
-      this.#follow((state) =>
-        decideAlterTable(state, { ...markersOf(request), change: own }, atMs),
-      );
-    if (change.kind === 'undelete') await alter(change);
-    if (!this.#hasMarkers(request)) return;
-    if (change.kind === 'rename') await alter({ ...change, to: markersOf(change.to) });
-    if (change.kind === 'rename-column' || change.kind === 'drop-column') await alter(change);
   }
 
   async deleteTable(name: TableName): Promise<void> {
     const keptMs = this.#options.keepsTables() ? this.#nowMs : undefined;
     await this.#change((state) => decideDeleteTable(state, name, keptMs));
-    if (this.#hasMarkers(name)) await this.#deleteOrphan(markersOf(name), keptMs);
   }
 
   async describeMetrics(name: TableName, metrics: readonly DescribedMetric[]): Promise<void> {
@@ -436,37 +429,46 @@ export class FoldedAccount implements AccountCatalog {
     return accountState(state, this.#options.keyOf(state, this.accountId));
   }
 
+  /** Commits a record together with that of its marker table, or first if 0.5.0 has to read them. */
   async #change(decide: (state: AccountState) => Decision): Promise<AccountState> {
-    const after = await this.#options.change((catalogState) => {
-      const state = this.#accountStateIn(catalogState);
-      const decision = decide(state);
-      if (decision === undefined || decision instanceof Error) return decision;
-      if (decision.v === 3 || !needsVersion2(decision)) return recordOf(state.account, decision);
-      const older = this.#options.olderMembers(EXPIRY_FORMAT).join(', ');
-      if (older === '') return recordOf(state.account, { ...decision, v: 2 });
-      const when = 'when all members run this version without --compatible-with';
-      return validation(`The statement can run ${when}. Older: ${older}.`);
+    const { change, olderMembers } = this.#options;
+    const atMs = this.#nowMs;
+    let second: typeof decide | undefined;
+    const changed = await change((catalogState) => {
+      second = undefined;
+      const before = this.#accountStateIn(catalogState);
+      const record = this.#withVersion(decide(before));
+      if (record === undefined || record instanceof Error) return record;
+      const markers = decideMarkers({
+        record,
+        before,
+        after: () => changedAccount(before, record),
+        atMs,
+      });
+      if (markers && olderMembers(TRANSACTION_FORMAT).length === 0)
+        return transactionOf([record, markers].map((each) => recordOf(before.account, each)));
+      if (markers) second = (state) => decideMarkers({ record, before, after: () => state, atMs });
+      return recordOf(before.account, record);
     });
-    return this.#accountStateIn(after);
+    if (second !== undefined) await this.#change(second);
+    return this.#accountStateIn(changed);
   }
 
-  #hasMarkers(name: TableName): boolean {
-    return this.findTable(markersOf(name)) !== undefined;
+  #withVersion(decision: Decision): Decision {
+    if (decision === undefined || decision instanceof Error) return decision;
+    if (decision.v === 3 || !needsVersion2(decision)) return decision;
+    const older = this.#options.olderMembers(EXPIRY_FORMAT).join(', ');
+    if (older === '') return { ...decision, v: 2 };
+    const when = 'when all members run this version without --compatible-with';
+    return validation(`The statement can run ${when}. Older: ${older}.`);
   }
 
   /** Deletes a marker table unless its owner exists. */
-  #deleteOrphan(name: TableName, keptMs?: number): Promise<void> {
+  async #deleteOrphan(name: TableName): Promise<void> {
     const owner = { ...name, table: ownerOf(name.table) };
-    return this.#follow((state) =>
-      findTable(state, owner) ? undefined : decideDeleteTable(state, name, keptMs),
-    );
-  }
-
-  /** Repeats a change for a marker table, which may be gone, or may lack the changed column. */
-  async #follow(decide: (state: AccountState) => Decision): Promise<void> {
     await this.#change((state) => {
-      const decision = decide(state);
-      return decision instanceof Error ? undefined : decision;
+      const decision = decideDeleteTable(state, name, undefined);
+      return findTable(state, owner) || decision instanceof Error ? undefined : decision;
     });
   }
 
@@ -475,6 +477,6 @@ export class FoldedAccount implements AccountCatalog {
   }
 }
 
-export function recordOf(account: AccountKey, record: AccountRecord): CatalogRecord {
+export function recordOf(account: AccountKey, record: AccountRecord): SingleRecord {
   return account === OWN_ACCOUNT ? record : { v: record.v, kind: 'of-account', account, record };
 }

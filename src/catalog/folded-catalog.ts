@@ -24,11 +24,19 @@ import type { CatalogState } from './catalog-state.ts';
 import type { Decision } from './decision.ts';
 import { type AccountKey, OWN_ACCOUNT, type TableEntry } from './entries.ts';
 import type { ErasureProgress } from './erasures.ts';
+import { foldCatalog } from './fold-catalog.ts';
 import { FoldedAccount } from './folded-account.ts';
 import { accountIsMoving } from './placement.ts';
 import type { EpochKey } from './read-set.ts';
 import { type CommitsSince, RecentCommits } from './recent-commits.ts';
-import type { CatalogRecord, RowsChanged, TileRecord } from './records.ts';
+import {
+  type CatalogRecord,
+  type RowsChanged,
+  recordsIn,
+  type TileRecord,
+  type Transaction,
+  transactionOf,
+} from './records.ts';
 import type { ExtendOutcome } from './schema-additions.ts';
 import { SchemaExtender } from './schema-extender.ts';
 import type { SchemaAdditions } from './table-schema.ts';
@@ -80,9 +88,12 @@ class FoldedCatalog implements Catalog {
     this.#before = this.#metadata.state;
     this.#recent = new RecentCommits(this.position);
     this.#metadata.onChange((state, record, index) => {
-      this.#recent.add(this.#before, record, index);
-      const changes = changesOf(this.#before, state, record);
-      this.#before = state;
+      const changes = recordsIn(record).flatMap((each, at, all) => {
+        const before = this.#before;
+        this.#before = at === all.length - 1 ? state : foldCatalog(before, each);
+        this.#recent.add(before, each, index);
+        return changesOf(before, this.#before, each);
+      });
       for (const change of changes) for (const listener of this.#listeners) listener(change);
     });
   }
@@ -124,16 +135,22 @@ class FoldedCatalog implements Catalog {
   }
 
   async changeTiles(
-    decide: (state: CatalogState) => TileRecord | undefined,
+    decide: (state: CatalogState) => TileRecord | Transaction<TileRecord> | undefined,
     { leavesUnknown = false } = {},
   ): Promise<boolean> {
     for (;;) {
       let isDecided = false;
       try {
         await this.#metadata.change((state) => {
-          const record = withReadSet(state, decide(state));
+          const decided = decide(state);
+          const parts = decided ? recordsIn(decided).map((each) => withReadSet(state, each)) : [];
+          const record = parts.every((each) => each !== undefined)
+            ? transactionOf(parts)
+            : undefined;
           if (record !== undefined && crossesFence(state, record))
-            throw record.kind === 'rows-changed' ? accountIsMoving() : new CommitConflict('fenced');
+            throw parts[0]?.kind === 'rows-changed'
+              ? accountIsMoving()
+              : new CommitConflict('fenced');
           isDecided = record !== undefined;
           return record;
         });
@@ -252,8 +269,7 @@ class FoldedCatalog implements Catalog {
 }
 
 /** Returns undefined if an epoch of the record's read set has been raised. */
-function withReadSet(state: CatalogState, record: TileRecord | undefined): TileRecord | undefined {
-  if (record === undefined) return undefined;
+function withReadSet(state: CatalogState, record: TileRecord): TileRecord | undefined {
   if (record.read !== undefined) return areEpochsCurrent(state, record.read) ? record : undefined;
   const tiles = tilesOf(record);
   const table = tiles[0] === undefined ? undefined : state.tiles.tile(tiles[0])?.table;

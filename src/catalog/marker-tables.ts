@@ -1,12 +1,17 @@
 /**
  * Marker tables (base/metric-names.ts) are ordinary tables that are not listed, and that follow the
- * changes of their owners. Each such change is a second record, so a crash in between may leave a
- * marker table without an owner. It is deleted when it is in the way.
+ * changes of their owners (decide-markers.ts). Version 0.5.0 commits the two separately, so a crash
+ * may have left a marker table without an owner. It is deleted when it is in the way.
  */
+import { MAGNETIC_RETENTION_DAYS_MAX } from '../base/limits/catalog.ts';
 import { isMarkerTable, ownerOf } from '../base/metric-names.ts';
 import type { TableName } from './catalog.ts';
 import type { AccountState } from './catalog-state.ts';
 import type { DatabaseEntry, TableEntry } from './entries.ts';
+import { allViewsOf, isDownsampled } from './materialized-views.ts';
+import { retentionHorizonMs } from './retention.ts';
+
+const DAY_MS = 86_400_000;
 
 /** The names of a database's tables in ascending order. */
 export function listedTables(database: DatabaseEntry | undefined): readonly string[] {
@@ -32,7 +37,16 @@ export function orphanedMarkers(state: AccountState, database: string): readonly
   return orphans?.map((table) => ({ database, table })) ?? [];
 }
 
-/** The settings that a marker table takes from its owner. */
-export function sharedSettings({ retention, magneticWrites }: TableEntry) {
-  return { retention, magneticWrites };
+/** Downsampled views hold no markers, so these are kept for as long as any of the views needs them. */
+export function markerSettings(state: AccountState, owner: TableEntry) {
+  const { retention, magneticWrites } = owner;
+  const views = allViewsOf(state, owner).filter(isDownsampled);
+  const longerMs = views.map(
+    (view) => retentionHorizonMs(retention, 0) - retentionHorizonMs(view.retention, 0),
+  );
+  const days = retention.magneticDays + Math.ceil(Math.max(0, ...longerMs) / DAY_MS);
+  return {
+    retention: { ...retention, magneticDays: Math.min(days, MAGNETIC_RETENTION_DAYS_MAX) },
+    magneticWrites,
+  };
 }

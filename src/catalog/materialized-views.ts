@@ -47,6 +47,17 @@ export function viewsOf(
   return allViewsOf(state, table).filter(({ droppedMs }) => droppedMs === undefined);
 }
 
+/** Returns the finest first. */
+export function downsampledViews(
+  state: Pick<State, 'tables'>,
+  table: TableEntry,
+  binMsMax = Infinity,
+): readonly MaterializedView[] {
+  return viewsOf(state, table)
+    .filter((view) => isDownsampled(view) && view.materialization.binMs <= binMsMax)
+    .sort((a, b) => a.materialization.binMs - b.materialization.binMs);
+}
+
 /** Returns the bins that keep their stored rows, whatever happens to the source. */
 export function finalBins({
   finalBeforeMs,

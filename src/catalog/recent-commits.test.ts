@@ -3,7 +3,7 @@ import type { LogIndex, TableId } from '../base/brand.ts';
 import { EMPTY_CATALOG } from './catalog-state.ts';
 import { insertRecord } from './inserts.ts';
 import { RecentCommits } from './recent-commits.ts';
-import type { CatalogRecord } from './records.ts';
+import type { SingleRecord } from './records.ts';
 
 const [TABLE, OTHER] = [1, 2] as TableId[] as [TableId, TableId];
 
@@ -11,7 +11,7 @@ function newLog(start: number, endedMax?: number) {
   const recent = new RecentCommits(start as LogIndex, endedMax);
   let index = start;
   const add = (record: object, state = EMPTY_CATALOG) =>
-    recent.add(state, record as CatalogRecord, index++ as LogIndex);
+    recent.add(state, record as SingleRecord, index++ as LogIndex);
   return {
     end(id: string, table = TABLE) {
       const inserts = { open: [{ id, table, member: '' }], committed: [] };

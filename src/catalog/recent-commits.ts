@@ -9,7 +9,7 @@ import type { LogIndex, TableId } from '../base/brand.ts';
 import { ENDED_INSERTS_REMEMBERED_MAX } from '../base/limits/write.ts';
 import type { CatalogState } from './catalog-state.ts';
 import { type OpenInsert, openInsert } from './inserts.ts';
-import type { CatalogRecord } from './records.ts';
+import type { SingleRecord } from './records.ts';
 
 /** What has happened to a table since a position in the metadata log. */
 export interface CommitsSince {
@@ -45,7 +45,7 @@ export class RecentCommits {
   }
 
   /** `before` is the state to which the record was applied. */
-  add(before: CatalogState, record: CatalogRecord, index: LogIndex): void {
+  add(before: CatalogState, record: SingleRecord, index: LogIndex): void {
     if (record.kind === 'of-account') this.add(before, record.record, index);
     else if (record.kind === 'table-deleted') this.#tables.delete(record.id);
     else if (record.kind === 'tile-sealed') {

@@ -69,6 +69,8 @@ export const REPLACED_ROWS_FORMAT = 11;
 export const METRICS_FORMAT = 11;
 /** The first format that supports moves of accounts. */
 export const PLACEMENT_FORMAT = 11;
+/** The first format that supports the `transaction` record. */
+export const TRANSACTION_FORMAT = 11;
 
 interface RecordOf<Kind extends string> {
   /** Release 0.4.0 refuses version 2, and 0.5.0 version 3, which have what they must not ignore. */
@@ -523,8 +525,28 @@ export interface AccountReceived extends RecordOf<'account-received'> {
   readonly isLast: boolean;
 }
 
+/** Records of different tables that apply in order, and either all or not at all. */
+export interface Transaction<Part extends SingleRecord = SingleRecord>
+  extends RecordOf<'transaction'> {
+  readonly records: readonly Part[];
+}
+
+export function transactionOf<Part extends SingleRecord>(
+  records: readonly Part[],
+): Part | Transaction<Part> | undefined {
+  return records.length > 1 ? { v: 1, kind: 'transaction', records } : records[0];
+}
+
+export function recordsIn<Part extends SingleRecord>(
+  record: Part | Transaction<Part>,
+): readonly Part[] {
+  return record.kind === 'transaction' ? record.records : [record];
+}
+
 // @format metadata-record
-export type CatalogRecord =
+export type CatalogRecord = SingleRecord | Transaction;
+
+export type SingleRecord =
   | TileRecord
   | AccountRecord
   | OfAccount

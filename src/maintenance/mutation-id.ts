@@ -23,11 +23,11 @@ export function firstMutationId({ id, queryId }: RowsChange): string {
   return digest(id ?? queryId);
 }
 
-export function deletedRowsOf(
-  { tiles }: CatalogState,
-  { table }: RowsChange,
-): readonly DeletedRows[] {
-  return tiles.resident(table.id).flatMap(({ deleted = [] }) => deleted);
+/** Includes those of its companions. */
+export function deletedRowsOf({ tiles }: CatalogState, change: RowsChange): readonly DeletedRows[] {
+  return [change, ...(change.companions ?? [])]
+    .flatMap(({ table }) => tiles.resident(table.id))
+    .flatMap(({ deleted = [] }) => deleted);
 }
 
 function digest(text: string): string {

@@ -15,6 +15,7 @@ export { cardinalityRequest, checkRange, queryRequest, tableOfSelector } from '.
 export { encodeLabels, encodeSamples, STALENESS_MARKER } from './results/remote-read.ts';
 export { responseOf, resultRowsOf, statesOf } from './run-task.ts';
 export { ABSENT } from './samples.ts';
+export { keepsLabel, keepsMeasureNames } from './storage/kept-names.ts';
 export { metricList } from './storage/metric-list.ts';
 export { isPlainLabel, labelSources, narrowingOf } from './storage/narrowing.ts';
 export {

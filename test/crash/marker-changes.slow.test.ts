@@ -1,14 +1,17 @@
-/** A statement changes samples and their markers in two commits, and may crash in between. */
+/** A statement changes samples and their markers together, wherever the server crashes. */
 import { QueryCommand } from '@aws-sdk/client-timestream-query';
 import { expect, onTestFinished, test } from 'vitest';
 import { matrixOf, promqlClient } from '../promql/client.ts';
 import { startTessera } from '../support/tessera.ts';
 
+const COMPATIBLE = ['--compatible-with', '0.5.0'];
+
 test.each([
-  ['with its token', 'a', '1'],
-  ['as a new statement', 'b', '0'],
-])('a DELETE that is repeated %s removes the markers too', async (_, token, rows) => {
-  let server = await startTessera({ args: ['--crash-at', 'change: recorded'] });
+  ['one commit removes samples and markers', [], [], 'a', '1'],
+  ['for 0.5.0, a retry makes the second commit', COMPATIBLE, ['NaN'], 'a', '1'],
+  ['for 0.5.0, a new statement makes the second commit', COMPATIBLE, ['NaN'], 'b', '0'],
+])('%s', async (_, args, afterCrash, token, rows) => {
+  let server = await startTessera({ args: [...args, '--crash-at', 'change: recorded'] });
   onTestFinished(() => server.dispose());
   const nowMs = BigInt(Date.now());
   const samples = [
@@ -26,8 +29,8 @@ test.each([
 
   await expect(remove('a')).rejects.toThrow();
   expect(await server.ended()).toBe('SIGKILL');
-  server = await startTessera({ dataDir: server.dataDir });
-  expect(await left()).toEqual(['NaN']);
+  server = await startTessera({ dataDir: server.dataDir, args });
+  expect(await left()).toEqual(afterCrash);
 
   expect((await remove(token)).Rows).toEqual([{ Data: [{ ScalarValue: rows }] }]);
   expect(await left()).toEqual([]);

@@ -1,10 +1,12 @@
 /** PromQL over many objects and downsampled views, compared with the same samples in memory. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { readManifest } from '../../src/cli/transfer/export-manifest.ts';
 import { scaled } from '../harness/scale.ts';
 import { differenceOf, matrixOf, promqlClient, type Query } from '../promql/client.ts';
 import { RandomMetrics } from '../promql/random-queries.ts';
 import { type ClockedServer, startClockedServer } from '../support/clocked-server.ts';
 import type { SentSeries } from '../support/messages.ts';
+import { runCommand } from '../support/tessera.ts';
 import { testSeed } from '../support/test-seed.ts';
 
 const WHOLE_BINS = `rate increase delta ${'avg count first last max min present sum absent'.replace(/\w+/g, '$&_over_time')}`;
@@ -74,6 +76,7 @@ beforeAll(async () => {
   const all = [
     ...random.series(),
     { labels: { __name__: 'steady:total', time: 'x', $min: 'y' }, samples },
+    { labels: { __name__: 'ratio' }, samples: [[Infinity, samples[400]![1]] as const] },
   ];
   for (let end = start + 150; end < start + 2000; end += 150) {
     const isDue = ([, ms]: SentSeries['samples'][number]) =>
@@ -161,16 +164,14 @@ test.each([
 });
 
 test('the views answer when the samples have expired', async () => {
-  const ranges = (seconds: number) =>
-    wholeBins(seconds).filter(({ query }) => !query.startsWith('timestamp'));
   expect(await sql('SHOW CREATE MATERIALIZED VIEW life.fine')).toContain(
     'AS DOWNSAMPLE life.long EVERY 1m',
   );
   await clocked.advance('15d');
   expect(await sql('SHOW OBJECTS FROM life.long')).toBe('');
-  await expectExact(ranges(60));
+  await expectExact(wholeBins(60));
   await clocked.advance('20d');
-  await expectExact(ranges(300));
+  await expectExact(wholeBins(300));
   const short = await client('long').ask({
     ...range('rate(steady:total[30s])', 45, 40),
     end: start + 1700,
@@ -182,4 +183,48 @@ test('the views answer when the samples have expired', async () => {
     'needs raw samples',
   );
   expect((await client('long').call('label/job/values', { start })).data).toEqual(['api', 'db']);
+});
+
+test('markers last as long as the views, and are read only with them', async () => {
+  const query = range('max_over_time(ratio[5m])', 300);
+  await expectExact([query]);
+  const raw = await client('long').call('query_range', { ...query, max_source_resolution: 0 });
+  expect(matrixOf(raw)).toEqual([]);
+  const { dataDir } = clocked.server;
+  await runCommand(['export', '--table', 'life.long', '--to', `${dataDir}/out`, '--data', dataDir]);
+  expect(readManifest(`${dataDir}/out/markers`)).toMatchObject({ files: [] });
+});
+
+test('a change of whole series reaches the bins whose samples have expired', async () => {
+  const queries = ['level', 'increase(hits_total[5m])', 'ratio'].map((text) => range(text, 300));
+  const onBoth = async (statement: (table: string) => string) => {
+    const results = new Map<string, string>();
+    for (const table of ['life.hot', 'life.long']) results.set(table, await sql(statement(table)));
+    await expectExact(queries);
+    return results;
+  };
+  const deleted = await onBoth((t) => `DELETE FROM ${t} WHERE job = 'db' RETURNING mutation_id`);
+  await onBoth((t) => `UNDELETE FROM ${t} MUTATION '${deleted.get(t)!.split(',')[1]}'`);
+  await onBoth((t) => `UPDATE ${t} SET job = 'web' WHERE job = 'api'`);
+  await onBoth((t) => `DELETE FROM ${t} WHERE job = 'db' PERMANENTLY`);
+  await onBoth((t) => `DELETE FROM ${t} WHERE measure_name IN ('level', 'ratio')`);
+  await onBoth((t) => `UNDELETE FROM ${t} WHERE measure_name IN ('level', 'ratio')`);
+  expect((await client('long').call('label/job/values', { start })).data).toEqual(['web']);
+});
+
+test.each([
+  'DELETE FROM life.long WHERE measure_value::double > 5',
+  'DELETE FROM life.long WHERE minute(time) = 7',
+  "DELETE FROM life.long WHERE measure_name = 'steady.total'",
+  "UPDATE life.long SET measure_value::double = 0 WHERE job = 'web'",
+])('%s cannot reach them, and the error has a condition that works', async (statement) => {
+  const refusal = await sql(statement).catch((error: Error) => error.message);
+  expect(refusal).toContain('life.coarse');
+  expect(await sql(`${statement} ${/AND time >= '.*?'/.exec(refusal)![0]}`)).toBe('0');
+});
+
+test('the markers expire when the last view is gone', async () => {
+  for (const view of ['fine', 'coarse']) await sql(`DROP MATERIALIZED VIEW life.${view}`);
+  await clocked.advance('30d');
+  expect(await sql('SELECT count(*) FROM life."long$markers"')).toBe('0');
 });

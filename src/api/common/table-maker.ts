@@ -9,8 +9,8 @@ import { ServiceError } from '../../base/errors.ts';
 import { markersOf } from '../../base/metric-names.ts';
 import {
   type AccountCatalog,
+  markerSettings,
   type Retention,
-  sharedSettings,
   type TableName,
 } from '../../catalog/api.ts';
 import type { Creates, Destination } from './destination.ts';
@@ -105,7 +105,7 @@ export class TableMaker {
   async needMarkers(owner: TableName): Promise<void> {
     const name = markersOf(owner);
     if (this.#catalog.findTable(name) !== undefined) return;
-    const request = { ...name, ...sharedSettings(this.#catalog.table(owner)) };
+    const request = { ...name, ...markerSettings(this.#catalog.state, this.#catalog.table(owner)) };
     await this.#once(`${name.database}/${name.table}`, () => this.#catalog.createTable(request));
   }
 

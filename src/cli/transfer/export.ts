@@ -76,13 +76,18 @@ export async function exportRows(sql: string | undefined, flags: ExportFlags): P
   }
 }
 
+interface TableExport extends ExportFlags {
+  /** The retention of the table whose markers are exported. Older ones belong to its views. */
+  readonly within?: TableSettings['retention'];
+}
+
 /**
  * Returns the number of written cells that a spreadsheet would evaluate. Throws errors of the SDK,
  * and CommandError.
  */
 export async function writeFiles(
   sql: string | undefined,
-  flags: ExportFlags,
+  flags: TableExport,
   server: ServerAddress,
 ): Promise<number> {
   const connections = wholeNumber('--connections', flags.connections, CONNECTIONS_MAX);
@@ -95,7 +100,8 @@ export async function writeFiles(
   if (lacksMarkers(job.directory, manifest)) {
     // Line protocol cannot hold values that are not finite.
     const own = { to: markersDirectory(flags.to), format: kind === 'lines' ? 'csv' : kind };
-    await writeFiles(undefined, { ...flags, ...markersOf(nameOf(flags)), ...own }, server);
+    const within = manifest.table?.retention;
+    await writeFiles(undefined, { ...flags, ...markersOf(nameOf(flags)), ...own, within }, server);
   }
   return await exportSlices(manifest, { ...job, connections });
 }
@@ -111,7 +117,7 @@ function lacksMarkers(directory: string, { table }: ExportManifest): boolean {
 async function startOrResume(
   job: ExportJob,
   sql: string | undefined,
-  flags: ExportFlags,
+  flags: TableExport,
 ): Promise<ExportManifest> {
   const view = sql === undefined ? await viewShape(job.client, nameOf(flags)) : undefined;
   const query = sql ?? `SELECT * FROM ${tableSource(flags, view)}`;
@@ -161,6 +167,13 @@ function tableSource(flags: ExportFlags, view?: ViewShape): string {
   return `${quotedName(database)}.${quotedName(table)}${where}`;
 }
 
+function retainedSource({ within, ...flags }: TableExport): string {
+  if (within === undefined) return tableSource(flags);
+  const hours =
+    within.MemoryStoreRetentionPeriodInHours! + 24 * within.MagneticStoreRetentionPeriodInDays!;
+  return `(SELECT time FROM ${tableSource(flags)}) WHERE time >= ago(${hours}h)`;
+}
+
 function timeOf(flag: string, text: string): bigint {
   const read = readTime(text, { zone: UTC });
   if ('nanos' in read) return BigInt(read.nanos);
@@ -169,14 +182,14 @@ function timeOf(flag: string, text: string): bigint {
 
 async function tableManifest(
   job: ExportJob,
-  flags: ExportFlags,
+  flags: TableExport,
   query: string,
 ): Promise<ExportManifest> {
   const name = nameOf(flags);
   const { columns } = await tableShape(job.client, name);
   const settings = await settingsOf(flags, job);
   const { isLookup, timeName = 'time' } = settings.traits ?? {};
-  const slices = isLookup ? [] : await findSlices(job.client, tableSource(flags));
+  const slices = isLookup ? [] : await findSlices(job.client, retainedSource(flags));
   const files = slices.map(({ from, until, rows }, at) => ({
     name: fileName(job, at),
     from: String(from),

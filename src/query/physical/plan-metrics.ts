@@ -10,7 +10,12 @@ import { validation } from '../../base/errors.ts';
 import { PROMQL_SELECTORS_MAX } from '../../base/limits/promql.ts';
 import { NAME_LABEL } from '../../base/metric-names.ts';
 import { floorMs, type MsRange } from '../../base/ms-ranges.ts';
-import { TableSchema } from '../../catalog/api.ts';
+import {
+  downsampledViews,
+  retentionHorizonMs,
+  type TableEntry,
+  TableSchema,
+} from '../../catalog/api.ts';
 import { isAmong, listedBy } from '../../operators/api.ts';
 import {
   acceptedValues,
@@ -161,19 +166,30 @@ export class MetricsPlanner {
   ): readonly Part[] {
     const { fromMs, toMs, windows } = selection;
     const tables = metricTables(this.#lookup, name, output.kind !== 'remote-read');
-    const raw = tables.map((table): Part => ({ ...table, times: [fromMs, toMs + 1] }));
-    const [entry, own] = [this.#lookup.entry(name), raw.at(-1)!];
-    if (entry === undefined)
+    const entry = this.#lookup.entry(name);
+    if (entry === undefined) {
       warnings.add(`The table ${name.database}.${name.table} does not exist.`);
-    if (entry?.dependents === undefined || output.kind === 'remote-read') return raw;
+      return [];
+    }
+    const own: Part = { ...tables.at(-1)!, times: [fromMs, toMs + 1] };
+    // Markers may be kept for longer than the samples that are read.
+    const markersFor = (sources: readonly TableEntry[]): readonly Part[] => {
+      const keptMs = sources.map(({ retention }) => retentionHorizonMs(retention, this.#nowMs));
+      const times = [Math.max(fromMs, Math.min(...keptMs)), toMs + 1] as const;
+      return times[0] > toMs ? [] : tables.slice(0, -1).map((table) => ({ ...table, times }));
+    };
+    const raw = [...markersFor([entry]), own];
+    if (entry.dependents === undefined || output.kind === 'remote-read') return raw;
     if (output.kind === 'downsample') return [partOf(own, { ...own, includesExpired: true })];
     const all = resolutionsOf(this.#lookup, entry, selection, {
       nowMs: this.#nowMs,
       binMsMax,
       mayEstimate,
     });
-    if (windows === undefined || DOWNSAMPLED_FUNCTIONS.has(windows.name))
-      return [...raw.slice(0, -1), ...all.map((each) => partOf(own, each))];
+    if (windows === undefined || DOWNSAMPLED_FUNCTIONS.has(windows.name)) {
+      const views = downsampledViews(this.#lookup.state, entry, binMsMax);
+      return [...markersFor([entry, ...views]), ...all.map((each) => partOf(own, each))];
+    }
     if (all.some(({ view }) => view))
       warnings.add(
         `${windows.name}() needs raw samples, and those of the earliest times have expired.`,

@@ -10,12 +10,11 @@ import { intersectionOf, withoutAll } from '../../base/intervals.ts';
 import type { MsRange } from '../../base/ms-ranges.ts';
 import {
   binsAround,
-  isDownsampled,
+  downsampledViews,
   type MaterializedView,
   retentionHorizonMs,
   sealedSpans,
   type TableEntry,
-  viewsOf,
 } from '../../catalog/api.ts';
 import { DOWNSAMPLED_FUNCTIONS, type Selection, type Windows } from '../../promql/api.ts';
 import type { CatalogLookup } from './catalog-lookup.ts';
@@ -44,9 +43,7 @@ export function resolutionsOf(
   { nowMs, binMsMax, mayEstimate }: ResolutionOptions,
 ): readonly Resolution[] {
   const wanted: MsRange = [fromMs, toMs + 1];
-  const views = viewsOf(state, table)
-    .filter((view) => isDownsampled(view) && view.materialization.binMs <= binMsMax)
-    .sort((a, b) => a.materialization.binMs - b.materialization.binMs);
+  const views = downsampledViews(state, table, binMsMax);
   if (views.length === 0) return [{ times: wanted }];
   // The bins of all views nest, so borders between the longest ones cut no others.
   const widened = (range: MsRange) => binsAround(range, views.at(-1)!.materialization);

@@ -18,7 +18,6 @@ import type {
   RowsChange,
   ViewReplacement,
 } from './mutations/change-rows.ts';
-import { markersUnchanged } from './mutations/marker-changes.ts';
 import type { ChangeStatement, Command } from './plan-command.ts';
 import type { StatementSender, TableStatements } from './table-statements.ts';
 
@@ -76,7 +75,7 @@ export function commandPages(
 }
 
 async function change(
-  { mutation, ofMarkers, columns }: ChangeStatement,
+  { mutation, columns }: ChangeStatement,
   { queryId, request, execute }: Parameters<typeof commandPages>[1],
   changeRows: ChangeRows,
   signal: AbortSignal,
@@ -92,12 +91,6 @@ async function change(
     ...(sentBy && { sentBy }),
   };
   const { rows, restoredRows, mutationId } = await changeRows({ ...mutation, ...run }, signal);
-  if (ofMarkers !== undefined) {
-    const same = { ...ofMarkers, ...run, id: id && `${id} markers`, partOf: mutationId };
-    await changeRows(same, signal).catch((error: Error) => {
-      throw markersUnchanged(ofMarkers, error);
-    });
-  }
   const values = new Map([
     ['rows', String(rows)],
     ['restored_rows', String(restoredRows)],

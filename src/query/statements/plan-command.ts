@@ -5,7 +5,7 @@ import type { PlanContext } from '../plan/api.ts';
 import type { CatalogLookup, Use } from '../resolve/catalog-lookup.ts';
 import { isExtensionOf } from '../resolve/view-queries.ts';
 import type { FixedResult } from '../results/fixed-pages.ts';
-import { changeOfMarkers } from './mutations/marker-changes.ts';
+import { planCompanions } from './mutations/companion-changes.ts';
 import {
   ALTER_COLUMNS,
   definitionColumns,
@@ -21,8 +21,6 @@ export interface ChangeStatement {
   readonly kind: 'change';
   readonly columns: FixedResult['columns'];
   readonly mutation: Mutation;
-  /** The same mutation of the table's markers, which runs afterwards. */
-  readonly ofMarkers: Mutation | undefined;
   readonly uses: readonly Use[];
 }
 
@@ -48,13 +46,10 @@ export function changeStatement(
   context: PlanContext,
 ): ChangeStatement {
   const mutation = planMutation(change, lookup, context);
-  const markers = changeOfMarkers(change, mutation, lookup);
-  const ofMarkers = markers && planMutation(markers, lookup, context);
   return {
     kind: 'change',
     columns: mutationColumns(change),
-    mutation,
-    ofMarkers,
+    mutation: { ...mutation, companions: planCompanions(change, mutation, lookup, context) },
     uses: lookup.uses,
   };
 }

@@ -2,7 +2,13 @@
  * Injected bugs that each disable one safeguard of the commit protocol (docs/decisions, 0026) or of
  * the garbage collector.
  */
-import { storedObjects, type TableEntry, type TileRecord } from '../../../src/catalog/api.ts';
+import {
+  recordsIn,
+  storedObjects,
+  type TableEntry,
+  type TileRecord,
+  transactionOf,
+} from '../../../src/catalog/api.ts';
 import type { Member } from '../../../src/server/member.ts';
 import type { InjectedBug, StartedMember } from './injected-bugs.ts';
 
@@ -72,7 +78,7 @@ function editRecords(
   catalog.changeTiles = (decide, options) =>
     changeTiles((state) => {
       const record = decide(state);
-      return record && edit(record);
+      return record && transactionOf(recordsIn(record).map(edit));
     }, options);
 }
 

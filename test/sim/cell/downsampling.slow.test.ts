@@ -28,3 +28,33 @@ test(`a downsampled view loses and repeats no sample (seed ${testSeed})`, async 
   };
   expect(await time.until(scenario(), 600_000)).toContain('of sim.coarse');
 });
+
+test(`no query sees samples changed without their markers (seed ${testSeed})`, async () => {
+  const { random, time, run, one, pauseOne } = await scriptedCell();
+  const tables = ['sim.fleet', 'sim."fleet$markers"'];
+  const sums = tables.map((table) => `(SELECT sum(v * length(host)) FROM ${table})`);
+  const differences = new Set<unknown>();
+  const watch = async (statement: string) => {
+    let isDone = false;
+    const running = run(statement).finally(() => (isDone = true));
+    await time.sleep(random.integer(50));
+    if (random.integer(2) === 0) pauseOne(3000);
+    while (!isDone) differences.add(await one(`SELECT ${sums.join(' - ')}`));
+    await running;
+  };
+  const scenario = async () => {
+    await run('CREATE SCHEMA sim');
+    for (const table of tables) {
+      await run(`CREATE TABLE ${table} (time timestamp, host varchar, v bigint)`);
+      await run(`INSERT INTO ${table} SELECT ago(1m), 'h' || CAST(h AS varchar), h
+        FROM UNNEST(sequence(1, 4)) AS a(h)`);
+    }
+    await watch("DELETE FROM sim.fleet WHERE host IN ('h1', 'h2')");
+    await watch("UNDELETE FROM sim.fleet WHERE host = 'h1'");
+    await watch("UPDATE sim.fleet SET host = 'h33' WHERE host = 'h3'");
+    await watch("DELETE FROM sim.fleet WHERE host = 'h4' PERMANENTLY");
+    return await one(`SELECT ${sums[1]}`);
+  };
+  expect(await time.until(scenario(), 600_000)).toBe('11');
+  expect([...differences]).toEqual(['0']);
+});

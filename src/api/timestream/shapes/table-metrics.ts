@@ -7,8 +7,8 @@ import { MEASURE_NAME_BYTES_MAX } from '../../../base/limits/write.ts';
 import { markersOf } from '../../../base/metric-names.ts';
 import {
   type AccountCatalog,
+  markerSettings,
   metricDescriptions,
-  sharedSettings,
   type TableName,
 } from '../../../catalog/api.ts';
 import { flag, list, required, structure, text, type ValueOf } from './shape.ts';
@@ -46,7 +46,10 @@ export async function addMetrics(
   { HasMarkers, Descriptions = [] }: ValueOf<typeof TABLE_METRICS>,
 ): Promise<void> {
   if (HasMarkers && catalog.findTable(markersOf(name)) === undefined)
-    await catalog.createTable({ ...markersOf(name), ...sharedSettings(catalog.table(name)) });
+    await catalog.createTable({
+      ...markersOf(name),
+      ...markerSettings(catalog.state, catalog.table(name)),
+    });
   await catalog.describeMetrics(
     name,
     Descriptions.map(({ Name, Type: type, Unit: unit, Help: help, IsOtlp }) => [

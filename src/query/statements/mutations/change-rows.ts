@@ -31,8 +31,6 @@ export interface RowsChange extends Mutation {
   readonly queryId: string;
   /** Idempotency key: a statement whose id was already applied is not applied again. */
   readonly id?: string | undefined;
-  /** The id of the mutation that this one repeats on a marker table, where it may find nothing. */
-  readonly partOf?: string;
   readonly replacement?: ViewReplacement | undefined;
 }
 

@@ -15,6 +15,7 @@
  */
 
 import { assert, assertDefined } from '../../../base/assert.ts';
+import type { Nanos } from '../../../base/brand.ts';
 import { RowsLocked, type ServiceError, validation } from '../../../base/errors.ts';
 import { LOAD_COLUMN_NAME, REPLACED_COLUMN_NAME } from '../../../base/hidden-columns.ts';
 import { quotedName, quotedText } from '../../../base/sql-quotes.ts';
@@ -63,6 +64,10 @@ export interface Mutation {
   /** Whether it fails if a write may be in flight, because nobody has paused the clients for it. */
   readonly excludesWriters?: boolean;
   readonly typeChange?: TypeChange;
+  /** The same change of other tables that have its series (companion-changes.ts). */
+  readonly companions?: readonly Mutation[];
+  /** The dimensions that it takes for NULL, because the table did not have them. */
+  readonly absentDimensions?: readonly string[];
 }
 
 export type MutationStep = SelectedRows | Precondition;
@@ -112,19 +117,23 @@ function noteColumns(definition: Definition | undefined): FixedResult['columns']
   return noteOn(definition) === undefined ? [] : columnsOf({ note: 'varchar' });
 }
 
-/** Throws ValidationException. The caller's permissions have been checked by then. */
+/**
+ * Throws ValidationException. The caller's permissions have been checked by then. A view that
+ * changes together with its source does so before `untilTime`, whether its bins are final or not.
+ */
 export function planMutation(
   change: AnalysedChange | NamedChange,
   lookup: CatalogLookup,
   context: PlanContext,
+  untilTime?: Nanos,
 ): Mutation {
   const { kind, table: name } = change;
   const table = assertDefined(lookup.entry(name), 'the table of a mutation');
   if (!('target' in change)) {
     const { isPermanent } = change;
     const isServerStep = lookup.stepOn !== undefined;
-    const selected = selectedRows(change, lookup, context);
-    if (!isServerStep && kind !== 'undelete')
+    const selected = selectedRows(change, lookup, context, untilTime);
+    if (!isServerStep && kind !== 'undelete' && untilTime === undefined)
       requireFinalBins(lookup.state, table, selected.request, context.nowNanos);
     if (selected.changedDimensions.length > 0) {
       // Rows of any series may have one of the new keys.

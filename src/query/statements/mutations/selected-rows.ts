@@ -99,6 +99,7 @@ export function selectedRows(
   change: AnalysedChange,
   lookup: CatalogLookup,
   { nowNanos, fastPaths }: PlanContext,
+  untilTime = ALL_TIMES.untilTime,
 ): SelectedRows {
   const { kind, values, isPermanent } = change;
   const position = { id: change.lastColumn + 1, type: BIGINT };
@@ -120,7 +121,8 @@ export function selectedRows(
     ALL_TIMES.fromTime,
   );
   const { retention } = assertDefined(lookup.entry(change.table), 'the table');
-  const { request } = scanned;
+  const request =
+    untilTime < scanned.request.untilTime ? { ...scanned.request, untilTime } : scanned.request;
   const held = scanned.columns.map(({ source }) => contentOf(source));
   const items = scanned.columns.map((column, at) => {
     return `${objectColumn(held[at]!).name} AS ${column.name}`;

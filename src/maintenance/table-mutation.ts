@@ -1,0 +1,369 @@
+/**
+ * Prepares the part of a mutation that concerns one table. It computes the outcome of each object
+ * that may match (mutation-steps.ts, changed-objects.ts), and builds the record for any later state
+ * that has no other such objects. row-changes.ts commits it.
+ */
+import { assertDefined } from '../base/assert.ts';
+import type { LogIndex, TileId } from '../base/brand.ts';
+import { RowsLocked, ServiceError, validation } from '../base/errors.ts';
+import { MUTATION_MANIFESTS_MAX } from '../base/limits/manifests.ts';
+import { CHANGE_BYTES_MAX } from '../base/limits/write.ts';
+import { type MsRange, msRangeOf } from '../base/ms-ranges.ts';
+import {
+  ATTRIBUTE_COLUMN_FIRST,
+  areEpochsCurrent,
+  type Catalog,
+  type CatalogState,
+  insertsInto,
+  mayHaveSealed,
+  missingTable,
+  type OpenInsert,
+  openInsert,
+  type ReadSet,
+  readSetOf,
+  type TileRecord,
+} from '../catalog/api.ts';
+import type { Clock } from '../host/clock.ts';
+import type { Timers } from '../host/timers.ts';
+import type { MagneticSnapshot } from '../magnetic/api.ts';
+import type { MemoryStore } from '../memory/api.ts';
+import { RunFailure } from '../operators/api.ts';
+import { type MutationResult, measureInUse, type RowsChange } from '../query/execute/api.ts';
+import {
+  canHold,
+  generationsOf,
+  type LoadedManifests,
+  type Manifest,
+  type TileObject,
+  tileObjectToJson,
+} from '../tiles/api.ts';
+import { ChangedObjects, type ChangedObjectsOptions } from './changed-objects.ts';
+import {
+  differenceOf,
+  movesRows,
+  pendingInputs,
+  type StepInput,
+  type StepOutcome,
+  tilesOf,
+} from './mutation-steps.ts';
+import { hasHotRows, residentTiles, sealHotRows } from './seal-hot-rows.ts';
+import { checkTypeChange, hasGenerations, keptWritingError } from './type-change.ts';
+import { checkReplacement, withReplacement } from './view-replacement.ts';
+
+export interface TableMutationOptions extends ChangedObjectsOptions {
+  readonly catalog: Catalog;
+  readonly clock: Clock;
+  /** How long a DELETE can be undone. By default, until background work has removed its rows. */
+  readonly keepDeletedMs?: number;
+  readonly memory: Pick<MemoryStore, 'snapshot'>;
+  /** Whether this process seals the hot rows of the tile, and has all of them. */
+  readonly isOwned: (tile: TileId) => boolean;
+  readonly timers: Pick<Timers, 'sleep' | 'after'>;
+}
+
+/** Size of a tile's entry in the record, excluding its objects. */
+const TILE_BYTES = 100;
+/** An upper bound for the time, the mutation id and the position of one object of deleted rows. */
+const DELETION_BYTES = 150;
+
+/** The combined outcome of the mutation. The record is undefined if there is nothing to commit. */
+export interface Decision {
+  readonly result: MutationResult;
+  /** Nothing changes. A record then only keeps a retry from finding rows that are written later. */
+  readonly isEmpty?: boolean;
+  readonly record: Extract<TileRecord, { kind: 'rows-changed' }> | undefined;
+  /** If present, the record cannot be committed until these have been inlined. */
+  readonly offloaded?: readonly Manifest[];
+}
+
+interface Statement {
+  readonly signal: AbortSignal;
+  /** Whether another attempt of it has been committed. */
+  readonly isDone: (state: CatalogState) => boolean;
+}
+
+interface Stamp {
+  readonly mutationId: string;
+  readonly atMs: number;
+}
+
+export class TableMutation {
+  readonly #options: TableMutationOptions;
+  readonly #change: RowsChange;
+  readonly #statement: Statement;
+  readonly #objects: ChangedObjects;
+  readonly #loaded: LoadedManifests;
+  /** The computed outcomes, keyed by StepInput.basis. */
+  readonly #outcomes = new Map<string, StepOutcome>();
+  /** Estimated size of the commit record. */
+  #recordBytes = 0;
+  /** The schema and the epochs with which the outcomes were computed. */
+  #read: ReadSet | undefined;
+  /** The position in the metadata log at which it began. */
+  readonly #position: LogIndex;
+
+  constructor(options: TableMutationOptions, change: RowsChange, statement: Statement) {
+    this.#options = options;
+    this.#change = change;
+    this.#statement = statement;
+    this.#position = options.catalog.position;
+    this.#loaded = options.magnetic.manifests.newReader();
+    this.#objects = new ChangedObjects(options, change, (input) =>
+      this.#pending(options.catalog.state).some(({ basis }) => basis === input.basis),
+    );
+  }
+
+  sealHotRows(): Promise<void> {
+    return sealHotRows(this.#options, this.#change, () => this.#checkSignal());
+  }
+
+  /** Retires what has been written in vain. */
+  end(committed: Decision | undefined): void {
+    this.#retireUnreferenced(committed?.record, this.#change.replacement?.objects);
+  }
+
+  /** Returns the inputs that still need an outcome. Throws if the statement no longer applies. */
+  #pending(state: CatalogState): readonly StepInput[] {
+    if (this.#statement.isDone(state)) return [];
+    const pending = pendingInputs(this.#seenIn(state), this.#change, this.#outcomes);
+    this.checkTargets(state);
+    this.#checkInserts(state);
+    return pending;
+  }
+
+  #withManifests(state: CatalogState): CatalogState {
+    return { ...state, tiles: state.tiles.reading(this.#loaded) };
+  }
+
+  /** Returns the state in which the statements that have ended since the beginning are still open. */
+  #seenIn(state: CatalogState): CatalogState {
+    const open = [...insertsInto(state.inserts, this.#change.table.id), ...this.#endedInserts()];
+    return { ...this.#withManifests(state), inserts: { ...state.inserts, open } };
+  }
+
+  #endedInserts(): readonly OpenInsert[] {
+    const { table, steps } = this.#change;
+    if (!steps.some((step) => 'skipsUncommitted' in step || movesRows(step))) return [];
+    const since = this.#options.catalog.commitsSince(table.id, this.#position);
+    if (since === undefined) throw busyError();
+    // Their entries do not show the times of rows that were sealed after their end.
+    return since.hasLaterObjects ? since.ended.map(({ sealed: _, ...rest }) => rest) : since.ended;
+  }
+
+  /** Throws RowsLocked if an INSERT can be ordered neither before the mutation nor after it. */
+  #checkInserts(state: CatalogState): void {
+    const { table, steps, kind, request } = this.#change;
+    const open = insertsInto(state.inserts, table.id);
+    const committed = this.#endedInserts().filter(({ isAborted }) => !isAborted);
+    const sealedIn = (times: readonly MsRange[]) =>
+      open.filter((insert) => times.some((range) => mayHaveSealed(insert, range)));
+    // An upsert may have read a row before its change.
+    const conflicting = committed.filter(({ readAt }) => readAt !== undefined);
+    if (steps.some(movesRows)) {
+      // A moved row may get the key of any row of its time.
+      const isHot = residentTiles(state, this.#change).flatMap(generationsOf).length > 0;
+      const times = msRangeOf(request.fromTime, request.untilTime - 1n);
+      conflicting.push(...(isHot ? [...open, ...committed] : sealedIn([times])));
+    } else if (kind === 'undelete' || kind === 'undelete-mutation') {
+      // A row is not restored if its key is taken, which is unknown until the taker has ended.
+      const deleted = residentTiles(state, this.#change).flatMap((tile) => tile.deleted ?? []);
+      const met = deleted.filter(({ object }) => canHold(object, request));
+      conflicting.push(
+        ...sealedIn(met.map(({ object }) => msRangeOf(object.minTime, object.maxTime))),
+      );
+    }
+    if (conflicting.length > 0) throw new RowsLocked(conflicting.map(({ id }) => id));
+  }
+
+  /** Throws ValidationException if a column or an import that the statement names is gone. */
+  checkTargets(state: CatalogState): void {
+    const { table, steps, replacement, typeChange, absentDimensions } = this.#change;
+    if (typeChange !== undefined) checkTypeChange(state, this.#change, typeChange);
+    if (replacement !== undefined) checkReplacement(state, replacement);
+    const schema = state.tables.get(table.id)?.schema;
+    if (absentDimensions?.some((name) => schema?.dimensions.includes(name))) throw busyError();
+    // Compactions remove the values of a dropped column, so even reading one would be wrong.
+    const used = steps.flatMap((step) => (step.kind === 'check' ? [] : step.columns));
+    const dropped = used.find((id) => schema?.isDropped(id));
+    if (dropped !== undefined) {
+      const name = table.schema.attributes[dropped - ATTRIBUTE_COLUMN_FIRST]?.name;
+      throw validation(
+        `Column '${name}' was dropped while the statement ran. Nothing was changed.`,
+      );
+    }
+    const { clock, keepDeletedMs = Number.POSITIVE_INFINITY } = this.#options;
+    const replacing = state.tables
+      .get(table.id)
+      ?.replacingLoads?.find(([load]) => load === this.#change.undoneLoad);
+    // The rows that an unfinished upsert has replaced are kept for its rollback.
+    if (
+      replacing &&
+      !openInsert(state.inserts, replacing[0]) &&
+      replacing[1] <= clock.nowMs() - keepDeletedMs
+    )
+      throw replacedRowsGone(replacing[0]);
+  }
+
+  /** Computes outcomes until no input is pending. */
+  async computeOutcomes(): Promise<void> {
+    const { magnetic, catalog } = this.#options;
+    while (await magnetic.reading(catalog, (snapshot) => this.#computeNext(snapshot)));
+  }
+
+  /** Resolves with false if no input is pending. */
+  async #computeNext(snapshot: MagneticSnapshot<CatalogState>): Promise<boolean> {
+    this.#checkSignal();
+    const { state } = snapshot;
+    if (!state.tables.has(this.#change.table.id)) throw missingTable(this.#change.table.name);
+    this.#refreshRead(state);
+    const [next] = this.#pending(state);
+    if (next === undefined) return false;
+    const outcome = await this.#objects.outcomeOf({ ...next, held: snapshot });
+    if (outcome !== undefined) this.#outcomes.set(next.basis, outcome);
+    if (outcome?.isChanged) this.#measure(outcome);
+    return true;
+  }
+
+  /** After a fence the garbage collector may delete all objects that were written so far. */
+  #refreshRead(state: CatalogState): void {
+    if (this.#read !== undefined && !areEpochsCurrent(state, this.#read)) {
+      this.#retireUnreferenced(undefined);
+      this.#outcomes.clear();
+      this.#recordBytes = 0;
+    }
+    this.#read = readSetOf(state, { table: this.#change.table.id, tiles: [] });
+  }
+
+  /** Throws ValidationException as soon as the change is clearly too large for one record. */
+  #measure({ added, deleted }: StepOutcome): void {
+    const objects = [...added, ...deleted].map(tileObjectToJson);
+    this.#recordBytes +=
+      Buffer.byteLength(JSON.stringify(objects)) + TILE_BYTES + deleted.length * DELETION_BYTES;
+    if (this.#recordBytes > CHANGE_BYTES_MAX) throw tooLargeError();
+  }
+
+  /** Throws ValidationException if they are too many. */
+  #manifestsChangedBy(record: Decision['record'], state: CatalogState): readonly Manifest[] {
+    const ids = new Set(
+      record?.tiles.map(({ tile }) => tile).filter((id) => !state.tiles.tile(id)),
+    );
+    if (ids.size === 0) return [];
+    const changed = tilesOf(this.#withManifests(state), this.#change).filter(({ id }) =>
+      ids.has(id),
+    );
+    const manifests = new Set(
+      changed.flatMap(({ table, rectangle }) => state.tiles.entries(table, rectangle).manifests),
+    );
+    if (manifests.size > MUTATION_MANIFESTS_MAX) throw tooLargeError();
+    return [...manifests];
+  }
+
+  /** Returns undefined if there are rows whose outcome is not known. */
+  decide(state: CatalogState, stamp: Stamp): Decision | undefined {
+    if (this.#pending(state).length > 0) return undefined;
+    const { droppedMeasure, typeChange } = this.#change;
+    if (typeChange !== undefined && hasGenerations(state, typeChange)) return undefined;
+    const isWritten = () => residentTiles(state, this.#change).flatMap(generationsOf).length > 0;
+    if (this.#change.excludesWriters && isWritten()) throw keptWritingError();
+    if (droppedMeasure !== undefined) {
+      const owned = residentTiles(state, this.#change).filter(({ id }) =>
+        this.#options.isOwned(id),
+      );
+      if (owned.some((tile) => hasHotRows(this.#options.memory, tile, this.#change)))
+        throw measureInUse(droppedMeasure);
+    }
+    const decision = decide(this.#seenIn(state), this.#change, this.#outcomes, stamp);
+    const { record, isEmpty } = decision;
+    if (record === undefined || isEmpty) return decision;
+    const offloaded = this.#manifestsChangedBy(record, state);
+    if (offloaded.length > 0) return { ...decision, offloaded };
+    const { table, schema, epochs } = assertDefined(this.#read, 'a read set');
+    const tiles = record.tiles.map(({ tile }) => tile);
+    const read = { ...readSetOf(state, { table, tiles }), schema, epochs };
+    return { ...decision, record: { ...record, read } };
+  }
+
+  /** Retires the new objects that the record does not reference. */
+  #retireUnreferenced(record: Decision['record'], others: readonly TileObject[] = []): void {
+    const referenced = new Set(
+      record?.tiles.flatMap(({ added, deleted = [] }) =>
+        [...added, ...deleted.map(([, object]) => object)].map(([, key]) => key),
+      ),
+    );
+    const written = [...this.#outcomes.values()]
+      .flatMap((outcome) => outcome.written)
+      .concat(others);
+    this.#options.scheduler.retire(written.filter(({ key }) => !referenced.has(key)));
+  }
+
+  /** Throws ValidationException if an UNDELETE matched nothing in a table that had rows erased. */
+  checkErased(): void {
+    const { kind, table, steps } = this.#change;
+    const namesReplaced = steps.some((step) => step.kind === 'undelete' && step.namesReplaced);
+    if (kind !== 'undelete' || namesReplaced) return;
+    if ([...this.#outcomes.values()].some(({ isBlocked }) => isBlocked)) return;
+    const { changes } = this.#options.catalog.state;
+    if (!changes.some(({ purged }) => purged === table.id)) return;
+    throw validation(
+      'There are no such rows. What was deleted PERMANENTLY cannot be brought back.',
+    );
+  }
+
+  #checkSignal(): void {
+    if (this.#statement.signal.aborted) throw new RunFailure('cancelled', 'cancelled');
+  }
+}
+
+function decide(
+  state: CatalogState,
+  change: RowsChange,
+  outcomes: ReadonlyMap<string, StepOutcome>,
+  { mutationId, atMs }: Stamp,
+): Decision {
+  const { id, kind, table, isPermanent, droppedMeasure, replacement, typeChange } = change;
+  const {
+    tiles,
+    rows: stepRows,
+    changed,
+  } = differenceOf(state, change, outcomes, { atMs, mutationId });
+  const counts = stepRows.filter((_, at) => change.steps[at]?.kind !== 'check');
+  const [rows = 0, restoredRows = 0] = counts;
+  const result = { mutationId, rows, restoredRows };
+  const done = { v: 1, kind: 'rows-changed', rows, atMs, mutationId, tiles } as const;
+  if (
+    tiles.length === 0 &&
+    !isPermanent &&
+    (droppedMeasure ?? replacement ?? typeChange) === undefined
+  ) {
+    return { result, isEmpty: true, record: id ? { ...done, id } : undefined };
+  }
+  const record: Decision['record'] = {
+    ...done,
+    changed,
+    ...(id && { id }),
+    ...(typeChange && { typeChange }),
+    ...(isPermanent && { purged: table.id }),
+    ...(kind === 'undo-import' && { restoredRows }),
+    ...(droppedMeasure !== undefined && {
+      droppedMeasure: { table: table.id, name: droppedMeasure },
+    }),
+  };
+  return { result, record: replacement ? withReplacement(record, state, replacement) : record };
+}
+
+function replacedRowsGone(load: string): ServiceError {
+  return validation(
+    `Import ${load} cannot be undone, because the rows that it replaced are no longer kept. To ` +
+      `remove its rows all the same, DELETE them WHERE ts_load = '${load}'. Nothing was changed.`,
+  );
+}
+
+export function tooLargeError(): ServiceError {
+  const advice = 'Divide it into several statements, each for a part of the time.';
+  return validation(`The statement changes rows all over a very large table. ${advice}`);
+}
+
+export function busyError(): ServiceError {
+  const text = 'Other work keeps changing the rows of the table. Retry the statement later.';
+  return new ServiceError('ThrottlingException', text);
+}
