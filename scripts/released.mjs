@@ -181,11 +181,11 @@ async function fill(url) {
 }
 
 async function fillLogs(url) {
+  for (const QueryString of LAST_CHANGES) await call(url, 'Query', { QueryString });
   await writeHosts(url, Date.now() - 1000, 'recent');
   for (const change of ALTERATIONS) await call(url, 'Query', { QueryString: change });
   // A client that does not know the new names.
   await writeHosts(url, Date.now() - 500, 'recent');
-  for (const QueryString of LAST_CHANGES) await call(url, 'Query', { QueryString });
 }
 
 async function writeHosts(url, endMs, TableName = 'hosts', hosts = 5) {

@@ -177,11 +177,10 @@ export class TableMutation {
 
   /** Throws ValidationException if a column or an import that the statement names is gone. */
   checkTargets(state: CatalogState): void {
-    const { table, steps, replacement, typeChange, absentDimensions } = this.#change;
+    const { table, steps, replacement, typeChange } = this.#change;
     if (typeChange !== undefined) checkTypeChange(state, this.#change, typeChange);
     if (replacement !== undefined) checkReplacement(state, replacement);
     const schema = state.tables.get(table.id)?.schema;
-    if (absentDimensions?.some((name) => schema?.dimensions.includes(name))) throw busyError();
     // Compactions remove the values of a dropped column, so even reading one would be wrong.
     const used = steps.flatMap((step) => (step.kind === 'check' ? [] : step.columns));
     const dropped = used.find((id) => schema?.isDropped(id));
@@ -218,6 +217,9 @@ export class TableMutation {
     this.#refreshRead(state);
     const [next] = this.#pending(state);
     if (next === undefined) return false;
+    const { dimensions } = state.tables.get(this.#change.table.id)!.schema;
+    const isUnplanned = (id: number) => this.#change.absentDimensions?.includes(dimensions[id]!);
+    if (next.object.dimensions.some(isUnplanned)) throw busyError();
     const outcome = await this.#objects.outcomeOf({ ...next, held: snapshot });
     if (outcome !== undefined) this.#outcomes.set(next.basis, outcome);
     if (outcome?.isChanged) this.#measure(outcome);
