@@ -26,6 +26,7 @@ describe('Engine.run()', () => {
       `SELECT 1 AS i, 2::BIGINT AS b, 0.5::DOUBLE AS d, 'x' AS v, true AS t, NULL AS n,
               [1, 2] AS l, {'time': 1::BIGINT, 'value': [0.5::DOUBLE]} AS s`,
     );
+    await stream.next();
     expect(stream.columns).toEqual([
       { name: 'i', type: 'integer' },
       { name: 'b', type: 'bigint' },
@@ -139,7 +140,7 @@ describe('interrupting', () => {
     const pending = failure(readRows(engine, ENDLESS, { signal: running.signal }));
     setTimeout(() => running.abort(), 20);
     expect((await pending).kind).toBe('interrupted');
-    expect((await failure(engine.run('SELECT 1', { signal: running.signal }))).kind).toBe(
+    expect((await failure(readRows(engine, 'SELECT 1', { signal: running.signal }))).kind).toBe(
       'interrupted',
     );
   });
@@ -261,7 +262,7 @@ test('an engine has more threads while a large statement runs', async () => {
   expect(await threads()).toBe('3');
   await large[1]?.close();
   await expect.poll(threads).toBe('1');
-  await expect(own.run('SELECT wrong', { isLarge: true })).rejects.toThrow();
+  await expect(readRows(own, 'SELECT wrong', { isLarge: true })).rejects.toThrow();
   await expect.poll(threads).toBe('1');
   await own.close();
 });

@@ -14,11 +14,12 @@ import type { VectorView } from '../base/vector-view.ts';
 import { EngineError, interruptedError, ThrownErrors, toEngineError } from './engine-error.ts';
 import { EngineMemory } from './engine-memory.ts';
 import { EngineResources } from './engine-resources.ts';
-import { connectForStatements, type EngineOptions, openDatabase } from './open-database.ts';
+import { type EngineOptions, openDatabase } from './open-database.ts';
 import { type AbortSignalLike, QueryStream, type ResultStream } from './query-stream.ts';
 import { readVector } from './read-vector.ts';
 import type { ScalarFunction } from './scalar-function.ts';
 import type { ScanSource } from './scan-source.ts';
+import { StatementConnection } from './statement-connection.ts';
 import { TileScans } from './tile-scan.ts';
 import { fromLogicalType, toLogicalType, type VectorType } from './vector.ts';
 import { VectorWriter } from './write-vector.ts';
@@ -33,8 +34,8 @@ export interface RunOptions {
 
 export interface Engine {
   /**
-   * Plans a statement, which runs when its stream is read. The stream must be read to its end or
-   * closed. Throws EngineError.
+   * Returns the stream of a statement, which is planned and run when that is read. The stream must
+   * be read to its end or closed. Throws EngineError.
    */
   run(sql: string, options?: RunOptions): Promise<ResultStream>;
   /** Makes a function callable from SQL. No statement may be running. */
@@ -93,7 +94,7 @@ class DuckdbEngine implements Engine {
   readonly #memory: EngineMemory;
   readonly #thrown: ThrownErrors;
   readonly #scans: TileScans;
-  readonly #idle: duckdb.Connection[] = [];
+  readonly #idle: StatementConnection[] = [];
   readonly #running = new Set<QueryStream>();
   #starting = 0;
   #closing: Promise<void> | undefined;
@@ -122,9 +123,8 @@ class DuckdbEngine implements Engine {
     if (this.#running.size + this.#starting >= ENGINE_STATEMENTS_MAX) {
       throw new EngineError('internal', `more than ${ENGINE_STATEMENTS_MAX} statements at once`);
     }
-    const stream = await this.#open(options);
+    const stream = await this.#open(sql, options);
     if (this.#isClosing()) stream.interrupt();
-    await stream.prepare(sql);
     return stream;
   }
 
@@ -132,13 +132,17 @@ class DuckdbEngine implements Engine {
    * Creates a stream on a connection of its own. It is counted before it has its connection, so
    * that close() waits for it.
    */
-  async #open({ signal, isLarge = false, threadBytes = 0 }: RunOptions): Promise<QueryStream> {
+  async #open(
+    sql: string,
+    { signal, isLarge = false, threadBytes = 0 }: RunOptions,
+  ): Promise<QueryStream> {
     const demand = { isLarge, threadBytes };
     this.#starting += 1;
     try {
       await this.#resources.begin(demand);
-      const connection = this.#idle.pop() ?? (await connectForStatements(this.#database));
+      const connection = this.#idle.pop() ?? (await StatementConnection.open(this.#database));
       const stream: QueryStream = new QueryStream({
+        sql,
         connection,
         thrown: this.#thrown,
         signal,
@@ -205,7 +209,7 @@ class DuckdbEngine implements Engine {
     await this.#spilling?.stop();
     await this.#resources.stop();
     await this.#memory.stop();
-    for (const connection of this.#idle) duckdb.disconnect_sync(connection);
+    for (const connection of this.#idle) connection.close();
     duckdb.disconnect_sync(this.#control);
     duckdb.close_sync(this.#database);
   }

@@ -70,16 +70,6 @@ export async function openDatabase(
   }
 }
 
-/**
- * Opens a connection for statements. DuckDB computes their rows ahead of the reader, outside the
- * memory limit, and by default ten times as many bytes of them.
- */
-export async function connectForStatements(database: duckdb.Database): Promise<duckdb.Connection> {
-  const connection = await duckdb.connect(database);
-  await duckdb.query(connection, `SET max_streaming_buffer_size = '1MB'`);
-  return connection;
-}
-
 function settings(options: EngineOptions): readonly string[] {
   const { cachesFiles = false } = options;
   const allowed = options.allowedDirectories.map(quotedText).join(', ');

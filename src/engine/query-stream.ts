@@ -1,22 +1,23 @@
 /**
  * Runs a statement on its own connection and streams its rows in chunks.
  *
- *   prepare ─► ready ──next──► running ──(last chunk, error or close)──► released
- *   (planned)      (executing)             (the connection is given back)
+ *   ready ──next──► running ──(last chunk, error or close)──► the connection is given back
  *
- * DuckDB starts executing on the first next(), and returns when it has the first chunk. A result
+ * DuckDB plans and starts it on the first next(), and returns when it has the first chunk. A result
  * that is closed early is interrupted and drained, because the connection's next statement would
  * otherwise end it silently.
  */
 
 import duckdb from '@duckdb/node-bindings';
-import { assert, assertDefined } from '../base/assert.ts';
+import { assert } from '../base/assert.ts';
 import type { VectorView } from '../base/vector-view.ts';
 import { EngineError, interruptedError, type ThrownErrors, toEngineError } from './engine-error.ts';
 import { readVector } from './read-vector.ts';
+import type { StatementConnection } from './statement-connection.ts';
 import { fromLogicalType, type VectorType } from './vector.ts';
 
 export interface ResultStream {
+  /** They are known once next() has returned. */
   readonly columns: readonly { readonly name: string; readonly type: VectorType }[];
   /**
    * Returns the next chunk, or null after the last one. No other call may be pending. Throws
@@ -46,7 +47,8 @@ export interface AbortSignalLike {
 }
 
 interface QueryContext {
-  readonly connection: duckdb.Connection;
+  readonly sql: string;
+  readonly connection: StatementConnection;
   readonly thrown: ThrownErrors;
   readonly signal: AbortSignalLike | undefined;
   /** It is called once, when the connection can be used again. */
@@ -65,7 +67,6 @@ export class QueryStream implements ResultStream {
   readonly #context: QueryContext;
   readonly #interruption: Interruption;
   readonly #onAbort = (): void => this.interrupt();
-  #statement: duckdb.PreparedStatement | undefined;
   #result: duckdb.Result | undefined;
   #phase: 'open' | 'released' = 'open';
   #closing: Promise<void> | undefined;
@@ -75,19 +76,6 @@ export class QueryStream implements ResultStream {
     this.#interruption = new Interruption(context.connection, context.thrown);
     context.signal?.addEventListener('abort', this.#onAbort);
     if (context.signal?.aborted === true) this.interrupt();
-  }
-
-  /** Plans the statement. DuckDB asks scans for their columns here, and evaluates constants. */
-  async prepare(sql: string): Promise<void> {
-    const { connection } = this.#context;
-    try {
-      const statement = await this.#interruption.during(() => duckdb.prepare(connection, sql));
-      this.#statement = statement;
-      this.columns = columnsOf(statement);
-    } catch (error) {
-      await this.close();
-      throw error;
-    }
   }
 
   async next(): Promise<ResultChunk | null> {
@@ -106,8 +94,10 @@ export class QueryStream implements ResultStream {
   }
 
   async #fetch(): Promise<duckdb.DataChunk | null> {
-    const statement = assertDefined(this.#statement, 'a prepared statement');
-    this.#result ??= await duckdb.execute_prepared_streaming(statement);
+    if (this.#result === undefined) {
+      this.#result = await this.#context.connection.start(this.#context.sql);
+      this.columns = columnsOf(this.#result);
+    }
     const result = this.#result;
     const chunk = await duckdb.fetch_chunk(result);
     // The binding reports a failure as the end of the rows. Only the result's type reveals it.
@@ -140,18 +130,17 @@ export class QueryStream implements ResultStream {
     assert(this.#phase === 'open', 'a connection is given back once');
     this.#phase = 'released';
     this.#context.signal?.removeEventListener('abort', this.#onAbort);
-    if (this.#statement !== undefined) duckdb.destroy_prepare_sync(this.#statement);
-    this.#statement = undefined;
+    this.#context.connection.end();
     this.#result = undefined;
     this.#context.release();
   }
 }
 
-function columnsOf(statement: duckdb.PreparedStatement): Columns {
-  const count = duckdb.prepared_statement_column_count(statement);
+function columnsOf(result: duckdb.Result): Columns {
+  const count = duckdb.column_count(result);
   return Array.from({ length: count }, (_, k) => ({
-    name: duckdb.prepared_statement_column_name(statement, k),
-    type: fromLogicalType(duckdb.prepared_statement_column_logical_type(statement, k)),
+    name: duckdb.column_name(result, k),
+    type: fromLogicalType(duckdb.column_logical_type(result, k)),
   }));
 }
 
@@ -191,13 +180,13 @@ class Chunk implements ResultChunk {
 const REPEAT_MS = 5;
 
 export class Interruption {
-  readonly #connection: duckdb.Connection;
+  readonly #connection: StatementConnection;
   readonly #thrown: ThrownErrors;
   #state: 'running' | 'interrupted' = 'running';
   #pending: Promise<unknown> | undefined;
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(connection: duckdb.Connection, thrown: ThrownErrors) {
+  constructor(connection: StatementConnection, thrown: ThrownErrors) {
     this.#connection = connection;
     this.#thrown = thrown;
   }
@@ -250,7 +239,7 @@ export class Interruption {
   }
 
   #interruptRepeatedly(): void {
-    duckdb.interrupt(this.#connection);
-    this.#timer ??= setInterval(() => duckdb.interrupt(this.#connection), REPEAT_MS);
+    this.#connection.interrupt();
+    this.#timer ??= setInterval(() => this.#connection.interrupt(), REPEAT_MS);
   }
 }

@@ -485,3 +485,13 @@ test('a scan in runs leaves out texts that the statement does not read', async (
   expect(scan.opened).toEqual([[1], [0, 1]]);
   engine.dropScan(id);
 });
+
+test('a query is planned once', async () => {
+  let binds = 0;
+  const id = engine.addScan(
+    Object.defineProperty(hosts(3), 'rowsEstimated', { get: () => ++binds }),
+  );
+  expect(await readRows(engine, `SELECT sum(value) FROM tile_scan(${id})`)).toEqual([[3]]);
+  expect(binds).toBe(1);
+  engine.dropScan(id);
+});
