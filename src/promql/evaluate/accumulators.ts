@@ -71,10 +71,12 @@ class Sum implements Accumulator {
   add(values: Float64Array, scale = 1): void {
     const sums = this.#sums;
     const errors = this.#errors;
+    // An imported number would be loaded and unboxed in each round.
+    const absent = +ABSENT;
     for (let step = 0; step < values.length; step++) {
-      if (values[step] === ABSENT) continue;
+      if (values[step] === absent) continue;
       const value = values[step]! * scale;
-      const before = sums[step] === ABSENT ? 0 : sums[step]!;
+      const before = sums[step] === absent ? 0 : sums[step]!;
       sums[step] = before + value;
       errors[step]! += roundingError(before, value, before + value);
     }

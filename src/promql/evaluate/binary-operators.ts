@@ -48,8 +48,12 @@ function operationOf({ operator, isBool }: Binary, keepsLeft: boolean): Operatio
 }
 
 function combine(operate: Operation, left: Float64Array, right: Float64Array, out: Float64Array) {
+  const absent = +ABSENT;
+  // Most operations are ratios, and a call would allocate its arguments and its result.
+  const isRatio = operate === ARITHMETIC.get('/');
   for (let step = 0; step < out.length; step++) {
-    if (left[step] === ABSENT || right[step] === ABSENT) out[step] = ABSENT;
+    if (left[step] === absent || right[step] === absent) out[step] = absent;
+    else if (isRatio) out[step] = left[step]! / right[step]!;
     else out[step] = operate(left[step]!, right[step]!);
   }
 }

@@ -1,6 +1,6 @@
 /** Evaluates a scalar or an instant vector. */
 import { assert } from '../../base/assert.ts';
-import { lastValue } from '../functions/range-functions.ts';
+import { LAST_VALUES } from '../functions/window-loops.ts';
 import { compareLabels } from '../labels.ts';
 import { type Expression, operandsOf } from '../parse/ast.ts';
 import { ABSENT } from '../samples.ts';
@@ -22,7 +22,11 @@ export async function evaluate(
     case 'number':
       return sink(unlabelled(evaluation.filled(node.value)));
     case 'selector':
-      return await rollUp({ input: node, compute: lastValue, dropsName: false }, evaluation, sink);
+      return await rollUp(
+        { input: node, compute: LAST_VALUES, dropsName: false },
+        evaluation,
+        sink,
+      );
     case 'call':
       return await applyFunction(node, evaluation, sink);
     case 'aggregation':

@@ -5,7 +5,8 @@ import {
   type DownsampledFunction,
   isSpan,
 } from '../functions/downsampled-functions.ts';
-import { lastValue, type RangeFunction, rate, type Window } from '../functions/range-functions.ts';
+import type { RangeFunction, Window } from '../functions/range-functions.ts';
+import type { StepWindows, WindowLoop } from '../functions/window-loops.ts';
 import type { Selector, Steps, Subquery } from '../parse/ast.ts';
 import { ABSENT, type Samples } from '../samples.ts';
 import type { Evaluation, Need } from './evaluation.ts';
@@ -14,33 +15,35 @@ import { shifted, timeOf } from './steps.ts';
 export interface Rollup {
   /** The window of an instant selector is the lookback, and includes staleness markers. */
   readonly input: Selector | Subquery;
-  readonly compute: RangeFunction;
+  readonly compute: RangeFunction | WindowLoop;
   readonly parameters?: Float64Array | undefined;
   readonly dropsName: boolean;
 }
 
-export class SlidingWindow implements Window {
+export class SlidingWindow implements Window, StepWindows {
   times = new Float64Array(0);
   values = this.times;
   lanes: readonly Float64Array[] = [];
   from = 0;
   until = 0;
-  lastDrop = 0;
+  firstStep = 0;
+  endStep = 0;
   endMs = Number.NaN;
   nowMs = Number.NaN;
   parameter = Number.NaN;
   /** Whether raw samples might have given another result. */
   isEstimated = false;
   readonly rangeMs: number;
+  readonly ends: Steps;
+  readonly froms: Int32Array;
+  readonly untils: Int32Array;
   readonly #rollup: Rollup;
   readonly #steps: Steps;
-  readonly #ends: Steps;
   readonly #count: number;
   /** The rows of a bin reach this far beyond a window that cuts it. */
   readonly #binMs: number;
   readonly #downsampled: DownsampledFunction | undefined;
   #samples = 0;
-  #step = 0;
   #end = 0;
 
   constructor(rollup: Rollup, { query, steps, count }: Evaluation) {
@@ -49,90 +52,103 @@ export class SlidingWindow implements Window {
     this.rangeMs = input.rangeMs ?? query.lookbackMs;
     this.#rollup = rollup;
     this.#steps = steps;
-    this.#ends = shifted(steps, input);
+    this.ends = shifted(steps, input);
     this.#count = count;
+    query.budget.hold(8 * count);
+    this.froms = new Int32Array(count);
+    this.untils = new Int32Array(count);
     this.#binMs = binMs;
     this.#downsampled = binMs > 0 ? DOWNSAMPLED_FUNCTIONS.get(windows!.name) : undefined;
   }
 
   /** Prepares the steps from `step` on that need no sample from `untilMs` on. Returns their end. */
   begin(samples: Samples, step: number, untilMs: number): number {
-    const { startMs, stepMs } = this.#ends;
+    const { startMs, stepMs } = this.ends;
     if (this.#rollup.input.rangeMs !== undefined) samples.removeAbsent();
     this.isEstimated ||= samples.hasOmissions;
     this.times = samples.times;
     this.values = samples.values;
     this.lanes = samples.lanes;
-    this.from = 0;
-    this.until = 0;
-    this.lastDrop = 0;
     this.#samples = samples.count;
-    this.#step = step;
+    this.endStep = step;
     const completeMs = untilMs - this.#binMs - startMs;
     this.#end = completeMs > 0 ? Math.min(this.#count, Math.ceil(completeMs / stepMs)) : 0;
     return this.#end;
   }
 
   needFrom(step: number): Need {
-    const endMs = step < this.#count ? timeOf(this.#ends, step) : Infinity;
+    const endMs = step < this.#count ? timeOf(this.ends, step) : Infinity;
     return { afterMs: endMs - this.rangeMs - this.#binMs, dueMs: endMs + this.#binMs };
   }
 
   /** Computes the results of further steps. Returns false if a pause is due first. */
   fill(results: Float64Array, budget: Budget): boolean {
-    const { compute, parameters } = this.#rollup;
-    const { startMs, stepMs } = this.#ends;
-    const { times, values, rangeMs } = this;
-    const count = this.#samples;
-    const downsampled = this.#downsampled;
     // With `@`, all steps have the same window.
-    const isFixed = stepMs === 0 && parameters === undefined && this.#step < this.#end;
-    const steps = isFixed ? 1 : this.#end;
-    let { from, until } = this;
-    let step = this.#step;
-    let work = SERIES_WORK;
-    for (; step < steps && work < WORK_PER_TURN; step++) {
-      const endMs = startMs + step * stepMs;
-      work += 1 - from;
-      const next = firstAfter(times, until, count, endMs);
-      this.lastDrop = lastDropIn(values, until, next) || this.lastDrop;
-      until = next;
-      from = firstAfter(times, from, until, endMs - rangeMs);
-      work += until;
-      this.from = from;
-      this.until = until;
-      this.endMs = endMs;
-      if (downsampled !== undefined) results[step] = this.#ofRows(downsampled, step);
-      else results[step] = from === until ? ABSENT : this.#compute(compute, step);
-    }
-    this.from = from;
-    this.until = until;
-    this.#step = step;
+    const isFixed =
+      this.ends.stepMs === 0 && this.#rollup.parameters === undefined && this.endStep < this.#end;
+    const work = this.#slide(isFixed ? 1 : this.#end);
+    if (this.#downsampled !== undefined) this.#coverBins(this.#downsampled);
+    const compute = this.#downsampled?.compute ?? this.#rollup.compute;
+    if (typeof compute === 'function') this.#eachStep(compute, results);
+    else compute.fill(this, results);
     if (isFixed) results.fill(results[0]!);
     return !budget.spend(work);
   }
 
-  /** The runtime inlines the direct calls, which spares the usual functions an allocation. */
-  #compute(compute: RangeFunction, step: number): number {
-    if (compute === lastValue) return lastValue(this);
-    if (compute === rate) return rate(this);
-    this.parameter = this.#rollup.parameters?.[step] ?? 0;
-    this.nowMs = timeOf(this.#steps, step);
-    return +compute(this);
+  /** Finds the windows of as many further steps as one turn has time for. Returns their work. */
+  #slide(steps: number): number {
+    const { startMs, stepMs } = this.ends;
+    const { times, froms, untils, rangeMs } = this;
+    const count = this.#samples;
+    const workMax = WORK_PER_TURN | 0;
+    let from = 0;
+    let until = 0;
+    let step = this.endStep;
+    let work = SERIES_WORK | 0;
+    this.firstStep = step;
+    for (; step < steps && work < workMax; step++) {
+      const endMs = startMs + step * stepMs;
+      // Most windows move by one sample, which needs no search.
+      if (until < count && times[until]! <= endMs) until++;
+      if (until < count && times[until]! <= endMs) until = firstAfter(times, until, count, endMs);
+      const beginMs = endMs - rangeMs;
+      if (from < until && times[from]! <= beginMs) from++;
+      if (from < until && times[from]! <= beginMs) from = firstAfter(times, from, until, beginMs);
+      froms[step] = from;
+      untils[step] = until;
+      work += 1 + until - from;
+    }
+    this.endStep = step;
+    return work;
   }
 
-  /** Adds the row that stands for the last samples of the window, if that follows its end. */
-  #ofRows({ needs, compute = this.#rollup.compute }: DownsampledFunction, step: number): number {
-    const { from, until } = this;
-    const cutsEnd =
-      until < this.#samples && isSpan(this, until) && this.times[until - 1]! < this.endMs;
-    if (from === until && !cutsEnd) return ABSENT;
-    this.isEstimated ||= cutsEnd || (needs !== 'end' && isSpan(this, from));
-    if (needs === 'all samples')
-      this.isEstimated ||= this.lanes[2]!.subarray(from, until).some((samples) => samples > 1);
-    if (needs === 'end') this.from = Math.min(from, until - 1);
-    else if (cutsEnd) this.until++;
-    return this.#compute(compute, step);
+  #eachStep(compute: RangeFunction, results: Float64Array): void {
+    for (let step = this.firstStep; step < this.endStep; step++) {
+      this.from = this.froms[step]!;
+      this.until = this.untils[step]!;
+      this.endMs = timeOf(this.ends, step);
+      this.nowMs = timeOf(this.#steps, step);
+      this.parameter = this.#rollup.parameters?.[step] ?? 0;
+      if (this.from === this.until) results[step] = ABSENT;
+      else results[step] = compute(this);
+    }
+  }
+
+  /** Adds to each window the row that stands for its last samples, if that follows its end. */
+  #coverBins({ needs }: DownsampledFunction): void {
+    const { times, froms, untils } = this;
+    for (let step = this.firstStep; step < this.endStep; step++) {
+      const from = froms[step]!;
+      const until = untils[step]!;
+      const cutsEnd =
+        until < this.#samples && isSpan(this, until) && times[until - 1]! < timeOf(this.ends, step);
+      if (from === until && !cutsEnd) continue;
+      this.isEstimated ||= cutsEnd || (needs !== 'end' && isSpan(this, from));
+      if (needs === 'all samples')
+        this.isEstimated ||= this.lanes[2]!.subarray(from, until).some((samples) => samples > 1);
+      if (needs === 'end') froms[step] = Math.min(from, until - 1);
+      else if (cutsEnd) untils[step] = until + 1;
+    }
   }
 }
 
@@ -144,16 +160,4 @@ function firstAfter(times: Float64Array, from: number, until: number, ms: number
   for (step >>= 1; step > 0; step >>= 1)
     if (at + step <= until && times[at + step - 1]! <= ms) at += step;
   return at;
-}
-
-/** Returns the last position in the range whose value is lower than the one before it, or 0. */
-function lastDropIn(values: Float64Array, from: number, until: number): number {
-  if (from === until) return 0;
-  let later = values[until - 1]!;
-  for (let at = until - 1; at >= from && at > 0; at--) {
-    const earlier = values[at - 1]!;
-    if (later < earlier) return at;
-    later = earlier;
-  }
-  return 0;
 }

@@ -5,8 +5,9 @@
  */
 import type { DownsampledField } from '../../base/downsampling.ts';
 import { ABSENT } from '../samples.ts';
-import { extension, type RangeFunction, type Window } from './range-functions.ts';
+import type { RangeFunction, Window } from './range-functions.ts';
 import { sum } from './statistics.ts';
+import { extension } from './window-loops.ts';
 
 export interface DownsampledFunction {
   /** The field that it reads as the value. */
@@ -87,9 +88,11 @@ function riseAt(window: Window, row: number): number {
 /** Extrapolates as for raw samples. */
 function changeOf(window: Window, divisor: number): number {
   const { times, values, lanes, from, endMs } = window;
-  const [first, last] = [isSpan(window, from) ? from - 1 : from, window.until - 1];
+  const first = isSpan(window, from) ? from - 1 : from;
+  const last = window.until - 1;
   const startMs = endMs - window.rangeMs;
-  const [firstMs, lastMs] = [Math.max(startMs, times[first]!), Math.min(endMs, times[last]!)];
+  const firstMs = Math.max(startMs, times[first]!);
+  const lastMs = Math.min(endMs, times[last]!);
   const seconds = (lastMs - firstMs) / 1000;
   if (seconds === 0) return ABSENT;
   let change = values[last]! - values[first]!;

@@ -61,13 +61,17 @@ export async function queryJson(
 
 async function addSteps(root: Expression, evaluation: Evaluation, list: ResultList): Promise<void> {
   const { steps, count } = evaluation;
-  const starts = Array.from({ length: count }, (_, step) => `[${timeOf(steps, step) / 1000},"`);
+  // Each also ends the point before it. Joined strings are flat, and so are copied faster.
+  const starts = Array.from({ length: count }, (_, step) =>
+    ['"],[', timeOf(steps, step) / 1000, ',"'].join(''),
+  );
   await evaluation.forEach(await resultOf(root, evaluation), ({ labels, values }) => {
     let points = '';
     for (let step = 0; step < count; step++) {
       if (values[step] === ABSENT) continue;
-      points += `${points === '' ? '' : '"],'}${starts[step]}${sampleText(values[step]!)}`;
+      points += starts[step] + sampleText(values[step]!);
     }
+    points = points.slice('"],'.length);
     list.add(labels, steps.stepMs === 0 ? `"value":${points}"]` : `"values":[${points}"]]`);
   });
 }

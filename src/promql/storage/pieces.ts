@@ -40,8 +40,10 @@ function copyDoubles(doubles: Float64Array, lane: Float64Array, at: number): voi
     doubles.length >= SEARCHED_BYTES_ROWS_MIN &&
     !Buffer.from(doubles.buffer, doubles.byteOffset, doubles.byteLength).includes(ABSENT_BYTES);
   if (isClear) return;
-  for (let row = doubles.indexOf(ABSENT); row >= 0; row = doubles.indexOf(ABSENT, row + 1))
-    lane[at + row] = NEXT_TO_ABSENT;
+  // The copy is searched, because that is faster than a search of shared memory.
+  const absent = +ABSENT;
+  for (let row = at, end = at + doubles.length; row < end; row++)
+    if (lane[row] === absent) lane[row] = NEXT_TO_ABSENT;
 }
 
 /** Takes in the rows that have been copied, of which `isValid` gets the offsets. */

@@ -82,10 +82,12 @@ export class SeriesFinder {
     return all
       .filter((_, series) => this.#test(source, series) === true)
       .map(({ values, from, until }) => {
-        const dimensions = ids.flatMap((id, at) => {
+        const dimensions = [];
+        for (let at = 0; at < ids.length; at++) {
           const value = values[at];
-          return value === undefined ? [] : { id, name: names[id] ?? '', value };
-        });
+          if (value !== undefined)
+            dimensions.push({ id: ids[at]!, name: names[ids[at]!] ?? '', value });
+        }
         const measureName = assertDefined(values.at(-1), 'a measure name');
         return { definition: { dimensions, measureName }, from, until };
       });
@@ -102,19 +104,26 @@ export class SeriesFinder {
     return { index: this.#sources++, reader };
   }
 
-  async #candidates(index: SeriesIndex, filter: SeriesFilter): Promise<Candidates> {
+  /** Each list of postings is narrowed to the candidates so far, before the lists are united. */
+  async #candidates(
+    index: SeriesIndex,
+    filter: SeriesFilter,
+    among?: Candidates,
+  ): Promise<Candidates> {
     if (!isSearchable(filter)) return undefined;
     if (filter.kind === 'text') {
       const search = this.#searchOf(filter.condition);
       const pause = (tested: number) => this.#pacer.after(tested * TERM_WORK);
-      return unionOf(await index.postings(keyColumnOf(filter.column), search, pause));
+      const lists = await index.postings(keyColumnOf(filter.column), search, pause);
+      return unionOf(among ? lists.map((list) => intersectionOf(among, list)) : lists);
     }
     const operands = 'operands' in filter ? filter.operands.filter(isSearchable) : [];
     const found: Int32Array[] = [];
     for (const operand of operands) {
-      const own = assertDefined(await this.#candidates(index, operand), 'searchable series');
-      const earlier = filter.kind === 'and' ? found.pop() : undefined;
-      found.push(earlier === undefined ? own : intersectionOf(earlier, own));
+      const earlier = (filter.kind === 'and' ? found.pop() : undefined) ?? among;
+      found.push(
+        assertDefined(await this.#candidates(index, operand, earlier), 'searchable series'),
+      );
       if (filter.kind === 'and' && found[0]!.length <= FEW_SERIES) break;
     }
     return unionOf(found);
