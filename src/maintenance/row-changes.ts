@@ -1,3 +1,21 @@
+/**
+ * Executes mutations (DELETE, UNDELETE, UPDATE, UNDO IMPORT). Each affected object gets a deletion
+ * list or is rewritten, and a single record commits the new objects to all tiles, also to those of
+ * the table's markers and downsampled views.
+ *
+ *   hot rows of the affected tiles ─► sealed, as under memory pressure
+ *   each object that may match ─► its outcome (table-mutation.ts)
+ *   all outcomes known ─► commit ──(objects replaced concurrently)──► recompute those, retry
+ *
+ * Offloaded tiles are read from their manifests, of which only those that change are inlined.
+ *
+ * Background maintenance continues between the steps. Nothing is visible before the commit, and a
+ * crash leaves only unreferenced objects.
+ *
+ * Rows written while the statement runs may be ordered before or after it. An INSERT that had not
+ * committed when it began is ordered after it, as a whole. If that is impossible, the mutation
+ * waits for the INSERT and begins again.
+ */
 import type { TableId } from '../base/brand.ts';
 import { RowsLocked, type ServiceError, validation } from '../base/errors.ts';
 import { METADATA_RECORD_BYTES_MAX } from '../base/limits/substrate.ts';

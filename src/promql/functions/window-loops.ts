@@ -96,7 +96,7 @@ function lastDropIn(values: Float64Array, first: number, last: number): number {
 
 /**
  * Windows that overlap are cut at a common pivot. One pass back and one pass forward add up both
- * parts of all of them. Nothing is subtracted, so a huge value spoils only the windows that have it.
+ * parts of all of them. Nothing is subtracted, so a huge value spoils only its own windows.
  */
 export class Sums implements WindowLoop {
   readonly #isMean: boolean;

@@ -1,7 +1,7 @@
 /**
  * PromQL reads a table together with its companions: its markers (base/metric-names.ts), and the
- * downsampled views that outlive its samples. A statement that deletes, restores or relabels samples
- * therefore does the same to these.
+ * downsampled views that outlive its samples. A statement that deletes, restores or relabels
+ * samples therefore does the same to these.
  *
  *     the statement uses    markers      final bins of a view
  *     only labels           follow       follow
