@@ -1,7 +1,7 @@
 /**
  * Measures queries with empty caches, on objects in a store that is 30 ms and 80 MB/s away.
  *
- *   npm run bench -- cold [--objects 12] [--object-rows 2000000] [--duckdb PATH]
+ *   npm run bench -- cold [--objects 12] [--object-rows 1000000] [--duckdb PATH]
  *
  * Each query runs on a new member. Its figures are those of a proxy before the store: requests,
  * bytes, and the longest sequence of requests that depend on each other. With `--duckdb`, DuckDB's
@@ -26,7 +26,9 @@ import { numberFlag, textFlag } from './lib/flags.ts';
 import { describeMachine, median, quantile } from './lib/machine.ts';
 
 const OBJECTS = numberFlag('objects', 12);
-const OBJECT_ROWS = numberFlag('object-rows', 2_000_000);
+const OBJECT_ROWS = numberFlag('object-rows', 1_000_000);
+/** A full tile is sealed as two objects. */
+const TILE_ROWS = 2 * OBJECT_ROWS;
 const DEVICES = 200;
 const DAYS = 150;
 const READINGS = Math.floor((OBJECTS * OBJECT_ROWS) / DEVICES);
@@ -41,7 +43,7 @@ const copies = mkdtempSync(join(tmpdir(), 'tessera-bench-'));
 /** The files as the member that wrote them had them, from which the needs of scans are computed. */
 const wholeFiles: string[] = [];
 const member = await ColdMember.start(await startS3Server(), [
-  ...['--tile-rows', String(OBJECT_ROWS), '--memory-limit', '3G', '--query-workers', '2'],
+  ...['--tile-rows', String(TILE_ROWS), '--memory-limit', '3G', '--query-workers', '2'],
 ]);
 try {
   await member.load({
