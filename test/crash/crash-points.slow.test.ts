@@ -14,6 +14,7 @@ import { setTimeout } from 'node:timers/promises';
 import { afterAll, expect, test } from 'vitest';
 import { CRASH_POINTS, type CrashPoint } from '../../src/maintenance/api.ts';
 import { testSetting } from '../harness/environment.ts';
+import { scaled } from '../harness/scale.ts';
 import {
   type ClockedServer,
   clockedServerOf,
@@ -30,6 +31,8 @@ import { scenarioOf } from './scenarios.ts';
 const HOUR = 3_600_000;
 const PAUSE_MS = 30;
 const crashCount = Number(testSetting('TESSERA_CRASHES') ?? CRASH_POINTS.length);
+/** After a crash, this many of the newest tables are checked. The last server checks all. */
+const CHECKED_TABLES = scaled(crashCount, 2);
 
 /** The rows that each server has written, and the retention of its table. */
 const written: {
@@ -59,10 +62,14 @@ async function start(...args: readonly string[]): Promise<ClockedServer> {
   return clocked;
 }
 
-/** The differences between all tables and what was acknowledged. */
-async function faults(of: ClockedServer, sinceMs: (magneticDays: number) => number | undefined) {
+/** The differences between the tables and what was acknowledged. */
+async function faults(
+  of: ClockedServer,
+  sinceMs: (magneticDays: number) => number | undefined,
+  tables = written,
+) {
   const found: string[] = [];
-  for (const { ledger, magneticDays } of written) {
+  for (const { ledger, magneticDays } of tables) {
     const keptMs = sinceMs(magneticDays);
     const some = keptMs === undefined ? [] : await ledger.faults(of, keptMs);
     found.push(...some.map((fault) => `${ledger.table}: ${fault}`));
@@ -86,7 +93,7 @@ test.each(pointsToMeet().map((point, at) => [point, at] as const))(
     let found: readonly string[] = [];
     const live = async (): Promise<void> => {
       const server = await start('--crash-at', point);
-      found = await faults(server, unlessExpired);
+      found = await faults(server, unlessExpired, written.slice(-CHECKED_TABLES));
       await server.createTable(ledger.table, {
         ...retention(1, magneticDays),
         MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true },

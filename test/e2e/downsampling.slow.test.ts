@@ -1,12 +1,13 @@
 /** PromQL over many objects and downsampled views, compared with the same samples in memory. */
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { rm } from 'node:fs/promises';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { readManifest } from '../../src/cli/transfer/export-manifest.ts';
 import { scaled } from '../harness/scale.ts';
 import { differenceOf, matrixOf, promqlClient, type Query } from '../promql/client.ts';
 import { RandomMetrics } from '../promql/random-queries.ts';
 import { type ClockedServer, startClockedServer } from '../support/clocked-server.ts';
 import type { SentSeries } from '../support/messages.ts';
-import { runCommand } from '../support/tessera.ts';
+import { makeDataDir, runCommand, startTessera } from '../support/tessera.ts';
 import { testSeed } from '../support/test-seed.ts';
 
 const WHOLE_BINS = `rate increase delta ${'avg count first last max min present sum absent'.replace(/\w+/g, '$&_over_time')}`;
@@ -210,6 +211,25 @@ test('a change of whole series reaches the bins whose samples have expired', asy
   await onBoth((t) => `DELETE FROM ${t} WHERE measure_name IN ('level', 'ratio')`);
   await onBoth((t) => `UNDELETE FROM ${t} WHERE measure_name IN ('level', 'ratio')`);
   expect((await client('long').call('label/job/values', { start })).data).toEqual(['web']);
+});
+
+test('a backup has those changes', async () => {
+  const [target, dataDir] = [await makeDataDir(), await makeDataDir()];
+  onTestFinished(() => rm(target, { recursive: true }));
+  for (const args of [
+    ['create', target, '--data', clocked.server.dataDir],
+    ['restore', target, '--into', dataDir],
+  ]) {
+    const { code, stderr } = await runCommand(['backup', ...args]);
+    expect(code, stderr).toBe(0);
+  }
+  const args = ['--clock', 'manual', '--clock-start', `${await clocked.now()}`];
+  const restored = await startTessera({ dataDir, args });
+  onTestFinished(restored.dispose);
+  const query = range('level', 300);
+  const expected = matrixOf(await client('long').ask(query));
+  expect(expected).not.toEqual([]);
+  expect(matrixOf(await promqlClient(restored, 'life/long').ask(query))).toEqual(expected);
 });
 
 test.each([

@@ -112,14 +112,15 @@ describe.each(versions)('version %s', (version) => {
   });
 });
 
+/** Each of thousands of flags asks for the help of its command. */
+const helps = new Map<string, string>();
+
 function helpOf(words: string): string {
-  const path = words.split(' ').filter((word) => word !== '');
-  return (
-    path
-      .reduce<Command | undefined>(
-        (command, word) => command?.commands.find((each) => each.name() === word),
-        createProgram(),
-      )
-      ?.helpInformation() ?? ''
-  );
+  if (!helps.has(words)) {
+    let command: Command | undefined = createProgram();
+    for (const word of words.split(' ').filter((each) => each !== ''))
+      command = command?.commands.find((each) => each.name() === word);
+    helps.set(words, command?.helpInformation() ?? '');
+  }
+  return helps.get(words)!;
 }
