@@ -1,9 +1,11 @@
-/** Tests which processes read for a member while others have another version. */
+/** Tests which processes read for a member while others have another version, or are silent. */
 
+import { once } from 'node:events';
 import { serialize } from 'node:v8';
-import { afterEach, expect, it } from 'vitest';
+import { afterEach, expect, it, vi } from 'vitest';
 import { InProcessBus } from '../../test/support/in-process-bus.ts';
 import type { GenerationId, LogIndex, Nanos, ShardId } from '../base/brand.ts';
+import { WORKER_SILENCE_MS } from '../base/limits/cluster.ts';
 import { systemClock } from '../host/clock.ts';
 import { systemTimers } from '../host/timers.ts';
 import { aggregateOf, FRAGMENT_FORMAT, type FragmentsRequest } from '../operators/api.ts';
@@ -46,8 +48,9 @@ function newReaders(others: Readonly<Record<string, number | undefined>>) {
     isHeld: () => false,
     pass: async () => ({ due: new Map() }),
     readHere: () => Promise.reject(new Error('not here')),
-    async post(url) {
+    async post(url, _, signal) {
       asked.push(url);
+      if (url.includes('busy')) await once(signal!, 'abort').then(() => signal!.throwIfAborted());
       return { status: 200, body: serialize({ kind: 'gone' }) };
     },
   });
@@ -85,4 +88,17 @@ it('shares objects only with processes that know the same form', () => {
   expect(newReaders(mixed).readers.readers).toEqual(['b-same', 'self']);
   const upgraded = { ...mixed, 'worker-new': FRAGMENT_FORMAT };
   expect(newReaders(upgraded).readers.readers).toEqual(['worker-new']);
+});
+
+it('lets a busy worker finish its work, but gives it no more until it is heard again', async () => {
+  vi.useFakeTimers();
+  const { readers } = newReaders({ 'worker-busy': FRAGMENT_FORMAT });
+  cleanups.push(() => vi.useRealTimers());
+  const failed = vi.fn();
+  readers.compact('worker-busy', new Uint8Array(), new AbortController().signal).catch(failed);
+  await vi.advanceTimersByTimeAsync(WORKER_SILENCE_MS - 500);
+  expect(readers.workers).toEqual([]);
+  expect(failed).not.toHaveBeenCalled();
+  await vi.advanceTimersByTimeAsync(1000);
+  expect(`${failed.mock.lastCall}`).toContain('is silent');
 });

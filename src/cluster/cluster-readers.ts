@@ -15,7 +15,7 @@
 import { deserialize, serialize } from 'node:v8';
 import { sumOf } from '../base/arithmetic.ts';
 import type { ShardId } from '../base/brand.ts';
-import { MEMBER_HEARTBEAT_MS } from '../base/limits/cluster.ts';
+import { MEMBER_HEARTBEAT_MS, WORKER_SILENCE_MS } from '../base/limits/cluster.ts';
 import type { Clock } from '../host/clock.ts';
 import type { HttpPost } from '../host/http-post.ts';
 import type { Timers } from '../host/timers.ts';
@@ -165,7 +165,7 @@ export class ClusterReaders implements RemoteReaders {
 
   /** Returns undefined if the process is down or unknown. */
   #urlOf(name: string): string | undefined {
-    const worker = this.#workers.present.find(({ member }) => member === name);
+    const worker = this.#workers.find(name, WORKER_SILENCE_MS);
     return worker ? String(worker.status['url']) : this.#options.members.find(name)?.url;
   }
 }

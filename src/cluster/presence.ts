@@ -58,6 +58,11 @@ export class Presence {
     return this.#recent().map(({ heartbeat }) => heartbeat);
   }
 
+  /** The last heartbeat of a process, unless it has been silent for longer than this. */
+  find(name: string, silenceMs: number): Heartbeat | undefined {
+    return this.#recent(silenceMs).find(({ heartbeat }) => heartbeat.member === name)?.heartbeat;
+  }
+
   /** The clock offsets of the live processes that report their time; see clockDifferences(). */
   get clockDifferences(): ReadonlyMap<string, number> {
     const times = this.#recent().flatMap(({ heartbeat: { member, status }, atMs }) =>
@@ -66,9 +71,9 @@ export class Presence {
     return clockDifferences(new Map(times));
   }
 
-  #recent(): readonly Heard[] {
+  #recent(silenceMs = MEMBER_SILENCE_MS): readonly Heard[] {
     // This process could not receive heartbeats while it was paused, so discount that time.
-    const sinceMs = this.#options.clock.elapsedMs() - MEMBER_SILENCE_MS - this.#pausedMs;
+    const sinceMs = this.#options.clock.elapsedMs() - silenceMs - this.#pausedMs;
     return [...this.#heard.values()].filter(({ atMs }) => atMs >= sinceMs);
   }
 

@@ -13,6 +13,11 @@ export const MEMBER_HEARTBEAT_MS = 100;
  * merely busy loses its shards, but no data.
  */
 export const MEMBER_SILENCE_MS = 600;
+/**
+ * Time without a heartbeat after which the work of a worker is given up. One that uses all its
+ * cores is often late, and slow fragments go to a second worker anyway.
+ */
+export const WORKER_SILENCE_MS = 5000;
 /** Interval at which a member checks whether a shard needs an owner. */
 export const SHARD_WATCH_MS = 50;
 /**
