@@ -26,6 +26,7 @@ export interface ScheduleDeps {
   /** Whether this process is responsible for running them. */
   readonly isOurs: () => boolean;
   readonly hasOlderMembers?: () => boolean;
+  readonly workers?: () => number;
   readonly reports: ReportSink;
   readonly notifications: QueryNotifications;
   readonly creatorOf: CreatorOf;

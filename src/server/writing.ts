@@ -128,6 +128,7 @@ export function startWriting(
     isOurs: rows.runsSchedules,
     hasOlderMembers,
     queries,
+    workers: () => rows.others?.workers.length ?? 0,
     viewObjects: viewObjects({ ...stores, memory, scheduler }),
     notifications,
     reports: sink,

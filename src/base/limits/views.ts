@@ -40,6 +40,9 @@ export const VIEW_SCANS_MAX = 4;
  */
 export const REFRESH_ROWS_MAX = 4_000_000;
 
+/** A refresh may read that many rows for each of this many workers. */
+export const REFRESH_WORKERS_MAX = 16;
+
 /** Bytes of a string that a materialized view can store. A bin with a longer one stays stale. */
 export const VIEW_STRING_BYTES_MAX = 2048;
 

@@ -8,7 +8,6 @@
  * the claim makes them stale again, and only the latest claim can commit. A refresh that fails or
  * is overtaken at any step therefore changes nothing.
  */
-import { REFRESH_ROWS_MAX } from '../../base/limits/views.ts';
 import type { MsRange } from '../../base/ms-ranges.ts';
 import {
   binCount,
@@ -25,11 +24,14 @@ import type { Clock } from '../../host/clock.ts';
 import { inRange, qualifiedName, type ViewObjects } from '../../query/execute/api.ts';
 import type { TileObject } from '../../tiles/api.ts';
 import { pagesOf } from '../server-step.ts';
+import { lastRefreshed } from './refresh-steps.ts';
 import { callerOf, downsampledSeries, type ViewRowsDeps, viewRows } from './view-rows.ts';
 
 export interface ViewRefreshDeps extends ViewRowsDeps {
   readonly viewObjects: ViewObjects;
   readonly clock: Clock;
+  /** The number of workers that are up; none by default. */
+  readonly workers?: () => number;
 }
 
 /**
@@ -62,14 +64,16 @@ interface Claim {
 
 async function claimBins(
   id: MaterializedView['id'],
-  { catalog, clock }: ViewRefreshDeps,
+  { catalog, clock, workers }: ViewRefreshDeps,
   wanted: MsRange | undefined,
 ): Promise<Claim | undefined> {
   let claim: Claim | undefined;
   const isClaimed = await catalog.changeTiles(
     (state) => {
       const view = state.tables.get(id);
-      const bins = needsRefresh(state, view) ? nextBins(state, view, wanted) : undefined;
+      const bins = needsRefresh(state, view)
+        ? nextBins(state, view, workers?.() ?? 0, wanted)
+        : undefined;
       if (bins === undefined || !isMaterialized(view)) return undefined;
       const started = { view: id, number: view.materialization.refreshes + 1, bins };
       claim = { view, started, epochs: readSetOf(state, { table: id, tiles: [] }).epochs };
@@ -89,22 +93,22 @@ export function needsRefresh(
   return tables.has(view.materialization.source) && pendingBins(view.materialization).length > 0;
 }
 
-/** Returns the first pending bins, as far as their source has about REFRESH_ROWS_MAX rows. */
+/** Returns the first pending bins, as many as one refresh takes. */
 function nextBins(
   state: CatalogState,
-  { materialization }: MaterializedView,
+  { id, materialization }: MaterializedView,
+  workers: number,
   wanted?: MsRange,
 ): MsRange | undefined {
   const first = wanted ?? pendingBins(materialization)[0];
   if (first === undefined) return undefined;
-  const spans = sealedSpans(state, materialization.source, first);
-  let rows = 0;
-  for (const span of spans.toSorted((a, b) => a.range[1] - b.range[1])) {
-    rows += span.rows;
-    if (rows < REFRESH_ROWS_MAX) continue;
-    return [first[0], Math.min(first[1], binsAround(span.range, materialization)[1])];
-  }
-  return first;
+  const tables = {
+    source: (range: MsRange) => sealedSpans(state, materialization.source, range),
+    view: (range: MsRange) => sealedSpans(state, id, range),
+  };
+  // The member downsamples by itself.
+  const last = lastRefreshed(first, tables, materialization.isDownsampled ? 0 : workers);
+  return last ? [first[0], Math.min(first[1], binsAround(last, materialization)[1])] : first;
 }
 
 async function written(
