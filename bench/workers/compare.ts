@@ -19,7 +19,8 @@ export interface Run {
 
 /** A query is measured for this many turns, or until they have taken this long. */
 const [TURNS_MAX, MEASURED_MS_MAX] = [5, 20_000];
-const REST_MS = 2000;
+/** The lowest of these samples counts, because a process also collects garbage while it rests. */
+const [REST_SAMPLES, REST_MS] = [4, 2000];
 
 export async function cpuOf(processes: readonly Process[], work: () => Promise<void>) {
   const before = processes.map(({ pid }) => cpuSeconds(pid));
@@ -29,7 +30,11 @@ export async function cpuOf(processes: readonly Process[], work: () => Promise<v
 
 /** Resolves with a function that runs a query, and measures these processes meanwhile. */
 export async function meterOf(processes: readonly Process[]) {
-  const atRest = await cpuOf(processes, () => sleep(REST_MS));
+  let atRest = processes.map(() => Infinity);
+  for (let sample = 0; sample < REST_SAMPLES; sample++) {
+    const seconds = await cpuOf(processes, () => sleep(REST_MS));
+    atRest = atRest.map((least, at) => Math.min(least, seconds[at]!));
+  }
   return async (query: () => Promise<unknown>): Promise<Run> => {
     const startMs = performance.now();
     let result: string | undefined;
