@@ -73,7 +73,6 @@ export default defineConfig({
         // The first run downloads and compiles clients.
         testTimeout: 900_000,
         hookTimeout: 900_000,
-        sequence: { groupOrder: 1 },
       }),
       project('cluster', {
         include: ['test/cluster/**/*.test.ts'],
@@ -84,12 +83,12 @@ export default defineConfig({
         // Each takes about half a core, and members that get no processor for half a second lose
         // what they own.
         maxWorkers: 3,
-        sequence: { groupOrder: 2 },
+        sequence: { groupOrder: 1 },
       }),
       project('soak', {
         include: ['test/soak/**/*.test.ts'],
         isolate: true,
-        sequence: { groupOrder: 3 },
+        sequence: { groupOrder: 2 },
       }),
     ],
   },

@@ -1,6 +1,6 @@
 /**
  * `npm run screenshots`: regenerates the console screenshots in docs/images/ from a server with
- * sample data. It needs Debian's Chromium.
+ * sample data. It needs Debian's chromium-headless-shell.
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
@@ -36,7 +36,7 @@ const url = await new Promise((resolve) => {
 try {
   run([program, 'demo', '--endpoint', url, '--hours', '3']);
   const browser = await chromium.launch({
-    executablePath: '/usr/bin/chromium',
+    executablePath: '/usr/bin/chromium-headless-shell',
     args: ['--no-sandbox'],
   });
   for (const colorScheme of ['light', 'dark']) await takeAll(browser, colorScheme);

@@ -12,7 +12,7 @@ const DEBIAN_PACKAGES = {
   busybox: '/bin/busybox',
   'ceph-mon': '/usr/bin/ceph-mon',
   'ceph-osd': '/usr/bin/ceph-osd',
-  chromium: '/usr/bin/chromium',
+  'chromium-headless-shell': '/usr/bin/chromium-headless-shell',
   curl: '/usr/bin/curl',
   e2fsprogs: '/sbin/mkfs.ext4',
   fish: '/usr/bin/fish',

@@ -2,9 +2,11 @@
  * The sealing thread. It has its own single-threaded engine, so background work takes at most one
  * core from queries and none of their memory.
  */
+
 import { parentPort, workerData } from 'node:worker_threads';
 import { assertDefined } from '../base/assert.ts';
 import { openEngine, readRows } from '../engine/api.ts';
+import { saveCompileCache } from '../host/compiler.ts';
 import { collectGarbageAfter } from '../host/garbage-collection.ts';
 import { joinMemoryBudget, processMemoryLimit } from '../host/thread-memory.ts';
 import { post } from '../host/thread-messages.ts';
@@ -74,4 +76,5 @@ async function handle(message: ToSealThread): Promise<void> {
 }
 
 port.on('message', (message: ToSealThread) => void handle(message));
+saveCompileCache();
 send({ kind: 'ready' });

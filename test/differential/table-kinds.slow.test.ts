@@ -1,6 +1,7 @@
 /** Compares queries on tables with traits, and on calendar views, with the reference mode. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { TableSchema, type TableTraits } from '../../src/catalog/api.ts';
+import { scaled } from '../harness/scale.ts';
 import { expectReferenceResult } from './compare.ts';
 import { Database, EXECUTORS } from './database.ts';
 
@@ -56,8 +57,13 @@ beforeAll(async () => {
 });
 afterAll(() => database.close());
 
+let turn = 0;
+
+/** In a run that is scaled down, the executors take turns. */
 async function expectSame(sql: string, reference = sql): Promise<void> {
-  await expectReferenceResult(database, sql, { reference, executors: EXECUTORS, isOrdered: true });
+  const length = scaled(EXECUTORS.length, 3);
+  const executors = Array.from({ length }, () => EXECUTORS[turn++ % EXECUTORS.length]!);
+  await expectReferenceResult(database, sql, { reference, executors, isOrdered: true });
 }
 
 const JOINS = ['', 'LEFT', 'RIGHT', 'FULL'].flatMap((type) =>

@@ -6,7 +6,9 @@ import { bannerKey } from './banner-key.ts';
 import type { Tessera } from './tessera.ts';
 
 export async function startBrowser(): Promise<Browser> {
-  return await chromium.launch({ executablePath: '/usr/bin/chromium' });
+  // The windows of the whole browser, and an emulated GPU, would take most of a test's time.
+  const executablePath = '/usr/bin/chromium-headless-shell';
+  return await chromium.launch({ executablePath, args: ['--disable-gpu'] });
 }
 
 export interface ConsolePage extends Page {

@@ -2,11 +2,13 @@
  * The entry point of a request thread. It serves the connections that the main thread gives it:
  * writes and small queries by itself, and all other requests by forwarding them.
  */
+
 import { parentPort, workerData } from 'node:worker_threads';
 import { Registry } from 'prom-client';
 import { ThreadEndpoint, ThreadOperations } from '../../api/api.ts';
 import { assertDefined } from '../../base/assert.ts';
 import { ManualClock, systemClock } from '../../host/clock.ts';
+import { saveCompileCache } from '../../host/compiler.ts';
 import type { Logger } from '../../host/logger.ts';
 import { AFTER_TURN, batchingSender } from '../../host/message-batches.ts';
 import { seriesCaches } from '../../host/series-cache-limits.ts';
@@ -94,3 +96,4 @@ port.on('message', (posted: ToThread[] | NewConnection) => {
   dispatcher.server.adopt(posted.socket, posted);
   count('received');
 });
+saveCompileCache();
