@@ -1,6 +1,6 @@
 /** Serves Prometheus's HTTP API below `/prometheus/DATABASE[/TABLE]/api/v1/`. */
 import { promisify } from 'node:util';
-import { gzip, gzipSync } from 'node:zlib';
+import { gzip } from 'node:zlib';
 import { ServiceError } from '../../base/errors.ts';
 import { PROMQL_LENGTH_MAX } from '../../base/limits/promql.ts';
 import { QUERY_DURATION_MS_MAX } from '../../base/limits/query.ts';
@@ -35,8 +35,6 @@ const MISPLACED = {
 const UNKNOWN = { status: 404, message: "This call of Prometheus's API is not supported." };
 /** Smaller responses fit into a few packets. */
 const GZIP_BYTES_MIN = 4096;
-/** Up to this size, compressing takes less time than passing it to another thread. */
-const GZIP_IN_PLACE_BYTES_MAX = 32 * 1024;
 
 export function promqlRoutes(context: EndpointContext): readonly BufferedRoute[] {
   return (['GET', 'POST'] as const).flatMap((method) => {
@@ -100,10 +98,7 @@ async function compressed(page: HttpPage, { headers }: RequestHead): Promise<Htt
     headers['accept-encoding'] ?? '',
   );
   if (!isAccepted || page.body.length < GZIP_BYTES_MIN) return page;
-  const body =
-    page.body.length <= GZIP_IN_PLACE_BYTES_MAX
-      ? gzipSync(page.body, { level: 1 })
-      : await promisify(gzip)(page.body, { level: 1, chunkSize: 128 * 1024 });
+  const body = await promisify(gzip)(page.body, { level: 1, chunkSize: 128 * 1024 });
   return {
     ...page,
     body,
