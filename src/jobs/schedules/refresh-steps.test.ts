@@ -22,6 +22,7 @@ test.each([
   expect(lastRefreshed([10, 100], { source, view }, workers)?.[1]).toBe(10 + objects);
 });
 
-test('few rows are refreshed at once', () => {
-  expect(lastRefreshed([98, 100], { source, view: table(0, 0) }, 0)).toBeUndefined();
+test('few rows are refreshed at once, without a look at the history', () => {
+  const view = () => expect.unreachable();
+  expect(lastRefreshed([98, 100], { source, view }, 4)).toBeUndefined();
 });

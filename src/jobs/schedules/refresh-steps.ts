@@ -13,10 +13,12 @@ interface Tables {
 
 /** Returns the times of the last object that a refresh reads, or undefined if it reads all. */
 export function lastRefreshed(bins: MsRange, tables: Tables, workers: number): MsRange | undefined {
+  const spans = tables.source(bins);
+  if (sumOf(spans, ({ rows }) => rows) < REFRESH_ROWS_MAX) return undefined;
   let left = REFRESH_ROWS_MAX;
   // Workers share the reading, but one member writes the result, which therefore must not grow.
   if (workers > 1) left *= Math.min(workers, REFRESH_WORKERS_MAX, reductionBefore(bins[0], tables));
-  for (const { range, rows } of tables.source(bins).toSorted((a, b) => a.range[1] - b.range[1])) {
+  for (const { range, rows } of spans.toSorted((a, b) => a.range[1] - b.range[1])) {
     left -= rows;
     if (left <= 0) return range;
   }
