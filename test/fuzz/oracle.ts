@@ -2,6 +2,8 @@
  * Judges answers. A correct one is a page of rows, or an error that is the statement's fault, in
  * words that a user of the query language understands. Everything else is a complaint.
  */
+import { overloadsOf } from '../../src/query/analyse/functions/registry.ts';
+
 export interface Answer {
   readonly status: number;
   readonly text: string;
@@ -48,7 +50,11 @@ export function complaintAbout(sql: string, { status, text }: Answer): string | 
 function foreignWord(sql: string, message: string): string | undefined {
   // Quoted values may hold anything, because the statement computed them; a quoted single word may
   // be a name.
-  const said = message.replace(/'[^']*[^\w'][^']*'/g, "''");
+  const unquoted = message.replace(/'[^']*[^\w'][^']*'/g, "''");
+  // A message may recommend a function of the query language.
+  const said = unquoted.replace(/(\w+)\(/g, (call, name) =>
+    overloadsOf(name).length > 0 ? '(' : call,
+  );
   for (const pattern of FOREIGN) {
     const word = pattern.exec(said)?.[0];
     if (word !== undefined && !sql.toLowerCase().includes(word.toLowerCase())) return word;

@@ -58,6 +58,17 @@ describe('one value', () => {
     expect(await run(`TRY(${expression})`)).toBeNull();
   });
 
+  test.each([
+    ['sequence(1, 10000000)', 'must not have more than 10000 entries'],
+    ["repeat('abc', 20000000)", 'less than or equal to 10000'],
+    ["lpad('a', 2000000000, 'b')", 'must not exceed 1048576'],
+    ['ngrams(ARRAY[1], -30000000)', 'N must be positive'],
+  ])('%s is refused without being built as a constant', async (expression, message) => {
+    const peakKib = process.resourceUsage().maxRSS;
+    await expect(run(expression)).rejects.toThrow(message);
+    expect(process.resourceUsage().maxRSS - peakKib).toBeLessThan(100_000);
+  });
+
   test('a sum of columns is refused', async () => {
     const sum = run(`(SELECT length(concat(a, a, a, a, a)) FROM (SELECT ${LONG} AS a))`);
     await expect(sum).rejects.toThrow('Function result too large');

@@ -19,6 +19,7 @@ import type { FunctionOverload, SqlTextOf } from './overload.ts';
 import {
   fullSizeText,
   hasAnySize,
+  sizeArgument,
   sizeText,
   withExactMemoryCheck,
   withMemoryCheck,
@@ -101,10 +102,11 @@ const repeat: SqlTextOf = ([element = '', count = ''], types) => {
   return boundBoth(element, count, (e, n) => {
     const type = types.arguments[0] ?? UNKNOWN;
     const each = hasAnySize(type) ? `coalesce(${sizeText(e, type)}, 0)` : '8';
-    const repeated = `list_transform(range(${n}), lambda ${freshName('item', e)}: ${e})`;
+    const length = sizeArgument(n, `${n} <= ${SEQUENCE_ENTRIES_MAX}`);
+    const repeated = `list_transform(range(${length}), lambda ${freshName('item', e)}: ${e})`;
     return (
       `CASE WHEN ${n} > ${SEQUENCE_ENTRIES_MAX} THEN ${many} WHEN ${n} < 0 THEN ${negative} ` +
-      `ELSE ${withMemoryCheck(`${n} * ${each}`, repeated, types.result)} END`
+      `ELSE ${withMemoryCheck(`${length} * ${each}`, repeated, types.result)} END`
     );
   });
 };
@@ -125,16 +127,18 @@ function sequenceText(args: readonly [string, string, string], physical: string)
   const list = `${physical}[]`;
   return boundBoth(start, stop, (from, to) =>
     bound(step, (by) => {
-      const cells = [from, to, by].map((value) => `CAST(${value} AS BIGINT)`);
+      const entries = `(CAST(${to} AS HUGEINT) - ${from}) // ${by}`;
+      const last = sizeArgument(to, `${entries} < ${SEQUENCE_ENTRIES_MAX}`);
+      const bytes = `CAST((CAST(${last} AS HUGEINT) - ${from}) // ${by} AS BIGINT) * 8`;
+      const cells = [from, last, by].map((value) => `CAST(${value} AS BIGINT)`);
       const generated = `generate_series(${cells.join(', ')})`;
       const typed = physical === 'BIGINT' ? generated : `CAST(${generated} AS ${list})`;
-      const entries = `(CAST(${to} AS HUGEINT) - ${from}) // ${by}`;
       return (
         `CASE WHEN ${by} = 0 THEN ${raise('step must not be zero', list)} ` +
         `WHEN (${by} > 0 AND ${to} < ${from}) OR (${by} < 0 AND ${to} > ${from}) ` +
         `THEN ${raise(WRONG_WAY, list)} ` +
         `WHEN ${entries} >= ${SEQUENCE_ENTRIES_MAX} THEN ${raise(TOO_LONG, list)} ` +
-        `ELSE ${withMemoryCheck(`CAST(${entries} AS BIGINT) * 8`, typed, LIST)} END`
+        `ELSE ${withMemoryCheck(bytes, typed, LIST)} END`
       );
     }),
   );
@@ -186,7 +190,8 @@ function zipResult(args: readonly SqlType[]): SqlType {
 const ngrams: SqlTextOf = ([list = '', count = ''], types) =>
   boundBoth(list, count, (a, n) => {
     const failure = raise('N must be positive', physicalType(types.result));
-    const starts = `range(1, greatest(len(${a}) - ${n} + 1, 1) + 1)`;
+    const length = sizeArgument(n, `${n} > 0`);
+    const starts = `range(1, greatest(len(${a}) - ${length} + 1, 1) + 1)`;
     const at = freshName('at', a, n);
     const runs = `list_transform(${starts}, lambda ${at}: list_slice(${a}, ${at}, ${at} + ${n} - 1))`;
     const bytes = `${fullSizeText(a, types.arguments[0] ?? types.result)} * least(${n}, len(${a}))`;

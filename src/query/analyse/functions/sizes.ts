@@ -62,6 +62,14 @@ export function fullSizeText(array: string, type: SqlType): string {
   return `(len(${array}) * ${CELL_BYTES} + CAST(coalesce(list_sum(${bytes}), 0) AS BIGINT))`;
 }
 
+/**
+ * An argument that decides the size of a value, or NULL if it is not allowed. A CASE around the
+ * call is not enough, because DuckDB folds constants even in a branch that is never taken.
+ */
+export function sizeArgument(argument: string, isAllowed: string): string {
+  return `CASE WHEN ${isAllowed} THEN ${argument} END`;
+}
+
 /** Evaluates `text` only if there is memory for a result of `type` and size `bytes` (a BIGINT). */
 export function withMemoryCheck(bytes: string, text: string, type: SqlType): string {
   return withExactMemoryCheck(bytes, bytes, text, type);

@@ -6,7 +6,7 @@ import { castText } from './casts.ts';
 import { sameAs, scalars, sql } from './define.ts';
 import { concatenated } from './operators.ts';
 import type { FunctionOverload, SqlTextOf } from './overload.ts';
-import { withExactMemoryCheck, withMemoryCheck } from './sizes.ts';
+import { sizeArgument, withExactMemoryCheck, withMemoryCheck } from './sizes.ts';
 import {
   applyLambda,
   bound,
@@ -45,11 +45,12 @@ const padWith =
       const range = raise('Target length must be in the range [0..2147483647]', 'VARCHAR');
       const large = raise(`Target length must not exceed ${PAD_LENGTH_MAX}`, 'VARCHAR');
       const empty = raise('Padding string must not be empty', 'VARCHAR');
-      const padded = `${call}(${s}, CAST(${n} AS INTEGER), ${p})`;
+      const length = sizeArgument(n, `${n} <= ${PAD_LENGTH_MAX}`);
+      const padded = `${call}(${s}, CAST(${length} AS INTEGER), ${p})`;
       return (
         `CASE WHEN ${n} < 0 OR ${n} > 2147483647 THEN ${range} ` +
         `WHEN ${n} > ${PAD_LENGTH_MAX} THEN ${large} WHEN ${p} = '' THEN ${empty} ` +
-        `ELSE ${withMemoryCheck(`${n} * strlen(${p}) // length(${p})`, padded, types.result)} END`
+        `ELSE ${withMemoryCheck(`${length} * strlen(${p}) // length(${p})`, padded, types.result)} END`
       );
     });
 
