@@ -6,6 +6,7 @@
  */
 import type { ShardId } from '../base/brand.ts';
 import { MEMBER_SILENCE_MS } from '../base/limits/cluster.ts';
+import { UnusableDependency } from '../base/unusable-dependency.ts';
 import { RECORDS_FORMAT } from '../catalog/api.ts';
 import type { Clock } from '../host/clock.ts';
 import type { MemberRole } from '../host/config/config.ts';
@@ -73,6 +74,8 @@ export class Members {
   readonly #options: MembersOptions;
   readonly #presence: Presence;
   readonly #startMs: number;
+  readonly #stopWatchingName: () => void;
+  #namesakeUrl: string | undefined;
   #isStarting = true;
   #isLeaving = false;
   /** Returns the trusted time of this member, which is 0 until it has one. */
@@ -103,6 +106,23 @@ export class Members {
     });
     this.#presence = new Presence({ ...options, role: MEMBER_ROLE, self });
     this.#presence.beat();
+    this.#stopWatchingName = options.bus.watch(MEMBER_ROLE, (heartbeat) => {
+      const other = memberOf(heartbeat);
+      if (other.name === member && other.url !== url && !other.isLeaving)
+        this.#namesakeUrl = other.url;
+    });
+  }
+
+  /**
+   * Throws if another member has used this name since this one began to start. The two would keep
+   * taking each other's shards. A predecessor that is shutting down does not count.
+   */
+  requireOwnName(): void {
+    if (this.#namesakeUrl === undefined) return;
+    throw new UnusableDependency(
+      `the member at ${this.#namesakeUrl} is also named ${this.#options.self.name}; ` +
+        'stop it, or give this one another name with --member',
+    );
   }
 
   /** All other members ever seen, including those that are down. */
@@ -190,6 +210,7 @@ export class Members {
   /** Announces that this member has loaded its replicas. */
   started(): void {
     this.#isStarting = false;
+    this.#stopWatchingName();
   }
 
   /** Signals the other members to take over this member's shards. */
@@ -199,6 +220,7 @@ export class Members {
   }
 
   stop(): void {
+    this.#stopWatchingName();
     this.#presence.stop();
   }
 }

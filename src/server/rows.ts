@@ -241,6 +241,7 @@ export async function shareRows(
       while (!copies.isComplete || !(await isPassed(pass()))) {
         onProgress?.({ ...NO_ROWS, rows: memory.usage().rows });
         await timers.sleep(SHARD_WATCH_MS);
+        members.requireOwnName();
       }
       members.started();
       return { ...NO_ROWS, rows: memory.usage().rows };

@@ -3,6 +3,7 @@ import './members/requests.ts';
 import './members/outcomes.ts';
 import './members/catalog.ts';
 import './members/renames.ts';
+import './members/names.ts';
 import './members/users.ts';
 import './members/batch-load.ts';
 import { network, shareCluster } from './shared-cluster.ts';

@@ -17,7 +17,7 @@ export const CLUSTER_KEY = { accessKeyId: 'TSRACLUSTER', secretAccessKey: 'secre
 
 type ProcessOptions = Pick<StartOptions, 'program' | 'environment'>;
 
-export interface Cluster {
+export interface Cluster extends Pick<CommonParts, 'startProcess'> {
   readonly nats: NatsServers;
   readonly s3: S3Account;
   member(zone: Zone): Tessera;
@@ -63,7 +63,7 @@ export async function startCluster(
 ): Promise<Cluster> {
   const { argsOf = () => [], workers: count = 0, network } = options;
   const common = await startCommonParts(options);
-  const { nats, s3, dispose } = common;
+  const { nats, s3, startProcess, dispose } = common;
   const members = new Map<Zone, Tessera>();
   const workers: Tessera[] = [];
   const addresses = new Map<Zone, readonly string[]>();
@@ -75,20 +75,20 @@ export async function startCluster(
   const argsIn = (zone: Zone) => ['--shards', '3', ...args, ...argsOf(zone)];
   const start = async (zone: Zone, how?: ProcessOptions) => {
     const own = [...(addresses.get(zone) ?? []), ...argsIn(zone)];
-    const member = await common.startProcess(`member-${zone}`, zone, own, how);
+    const member = await startProcess(`member-${zone}`, zone, own, how);
     members.set(zone, member);
     return member;
   };
   let another: Tessera | undefined;
   const startAnother = async (zone?: Zone) => {
-    if (zone) another = await common.startProcess(`another-${zone}`, zone, argsIn(zone));
+    if (zone) another = await startProcess(`another-${zone}`, zone, argsIn(zone));
   };
   const startWorker = async (at: number) => {
     const own = ['--role', 'worker', ...args];
-    workers[at] = await common.startProcess(`worker-${at + 1}`, 'a', own);
+    workers[at] = await startProcess(`worker-${at + 1}`, 'a', own);
   };
   const startGateway = (own: readonly string[] = []) =>
-    common.startProcess('gateway', 'a', ['--role', 'gateway', ...own]);
+    startProcess('gateway', 'a', ['--role', 'gateway', ...own]);
   try {
     await Promise.all([
       ...CLUSTER_ZONES.map((zone) => start(zone)),
@@ -100,7 +100,18 @@ export async function startCluster(
     throw error;
   }
   const member = (zone: Zone) => members.get(zone)!;
-  return { nats, s3, member, workers, startWorker, startGateway, start, another, dispose };
+  return {
+    nats,
+    s3,
+    member,
+    workers,
+    startWorker,
+    startGateway,
+    startProcess,
+    start,
+    another,
+    dispose,
+  };
 }
 
 /** What the processes of a cluster share. */

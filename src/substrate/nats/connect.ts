@@ -128,11 +128,16 @@ function hostOf(server: string): string {
 
 async function monitorServers(
   connection: NatsConnection,
-  { monitors: addresses = [], streamPrefix: prefix = '', onWarning, onState }: NatsOptions,
+  { monitors: addresses = [], streamPrefix: prefix = '', near, onWarning, onState }: NatsOptions,
   trust: ServerTrust,
 ): Promise<void> {
   const { info } = connection;
   if (onWarning === undefined || info === undefined) return;
+  if (near && info.server_name !== near)
+    onWarning(
+      `no reachable NATS server is named ${near}, so this process uses ${info.server_name}; ` +
+        'unless the server of its zone is down, correct --zone',
+    );
   const monitors = addresses.map((address) => `http://${address}`);
   const monitorTrust = info.tls_required || info.tls_available ? trust : undefined;
   for (const warning of await durabilityWarnings(monitors, info, monitorTrust)) onWarning(warning);
