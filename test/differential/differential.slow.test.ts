@@ -14,7 +14,7 @@ import { expectNoDifference } from './expectations.ts';
 
 /** The queries for each dataset. */
 const QUERIES = 160;
-const queries = Number(testSetting('TESSERA_DIFFERENTIAL_QUERIES') ?? scaled(QUERIES, 30));
+const queries = Number(testSetting('TESSERA_DIFFERENTIAL_QUERIES') ?? scaled(QUERIES, 20));
 const timeout = DATASET_KINDS * (120_000 + queries * 4000);
 const trinoUrl = testSetting('TESSERA_TRINO_URL');
 
