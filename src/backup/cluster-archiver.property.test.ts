@@ -84,7 +84,7 @@ class Cluster {
     const metadataLog = await all.open(METADATA, { writer: 'test' });
     const objects = new InMemoryObjects(nodeDisk);
     const { catalog, metadata } = await shareCatalog(guardOwnLog(metadataLog), objects);
-    await catalog.own.createDatabase({ name: 'life', region: 'us-east-1' });
+    await catalog.own.createDatabase({ name: 'labs', region: 'us-east-1' });
     return new Cluster(new Map(await Promise.all(SHARDS.map(open))), metadata);
   }
 

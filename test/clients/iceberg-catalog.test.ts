@@ -34,7 +34,7 @@ test('every operation of the OpenAPI document matches its schema', needs('python
   await clocked.write('one', [point('a', await clocked.now(), 7)]);
   const env = { ...process.env, ...pythonPackages(['apache-polaris==1.9.1']) };
   const script = join('test', 'clients', 'programs', 'iceberg-openapi.py');
-  const args = [script, url, `${accessKeyId}:${secretAccessKey}`, 'life', 'one'];
+  const args = [script, url, `${accessKeyId}:${secretAccessKey}`, 'labs', 'one'];
   const { status, stdout, stderr } = spawnSync('python3', args, { encoding: 'utf8', env });
   expect(status, stderr).toBe(0);
   // The statuses are for existing names, for missing names, and for an unknown key.
@@ -61,7 +61,7 @@ describe.each([
 ])('the unmodified client $client', ({ client, options, start }) => {
   test('sees each change when it refreshes', options, async () => {
     await clocked.createTable(client, PROPERTIES);
-    const { refresh, stop } = start(clocked.server, `life.${client}`);
+    const { refresh, stop } = start(clocked.server, `labs.${client}`);
     onTestFinished(stop);
     expect(await refresh()).toMatchObject({ rows: 0 });
     const now = await clocked.now();
@@ -74,9 +74,9 @@ describe.each([
     // Of the two data files, only the sealed one has expired rows, and so a delete file.
     await clocked.updateTable(client, retention(1, 1));
     expect(await refresh()).toMatchObject({ rows: 2, deleteFiles: 1 });
-    await clocked.rows(`DELETE FROM life.${client} WHERE host = 'recent'`);
+    await clocked.rows(`DELETE FROM labs.${client} WHERE host = 'recent'`);
     expect(await refresh()).toMatchObject({ rows: 1 });
-    await clocked.rows(`ALTER TABLE life.${client} RENAME COLUMN host TO machine`);
+    await clocked.rows(`ALTER TABLE labs.${client} RENAME COLUMN host TO machine`);
     const columns = 'machine,measure_name,time,measure_value::bigint';
     expect(await refresh()).toMatchObject({ rows: 1, columns });
   });
@@ -92,13 +92,13 @@ test(
       ['1', '2'].map((host) => point(host, firstMs + (step * HOUR_MS) / 2, step)),
     );
     await clocked.write('raw', records.flat());
-    await clocked.rows(`CREATE MATERIALIZED VIEW life.hourly AS
-    SELECT bin(time, 1h) AS hour, host, sum(measure_value::bigint) AS total FROM life.raw GROUP BY 1, 2`);
+    await clocked.rows(`CREATE MATERIALIZED VIEW labs.hourly AS
+    SELECT bin(time, 1h) AS hour, host, sum(measure_value::bigint) AS total FROM labs.raw GROUP BY 1, 2`);
     await clocked.advance('11m');
     await clocked.write('raw', [point('1', await clocked.now(), 100), point('2', firstMs + 1, 50)]);
-    const bins = await clocked.rows('SELECT to_milliseconds(hour), host, total FROM life.hourly');
+    const bins = await clocked.rows('SELECT to_milliseconds(hour), host, total FROM labs.hourly');
     expect(bins).toHaveLength(9);
-    const reader = startReader(clocked.server, 'life.hourly', pythonPackages(ICEBERG_PACKAGES));
+    const reader = startReader(clocked.server, 'labs.hourly', pythonPackages(ICEBERG_PACKAGES));
     const { rows } = await reader.read().finally(reader.stop);
     const seen = rows.map(({ time, host, total }) => `${Number(time) / 1000},${host},${total}`);
     expect(seen.sort()).toEqual(bins.map(String).sort());

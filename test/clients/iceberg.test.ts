@@ -48,12 +48,12 @@ describe('PyIceberg', needs('python'), () => {
       ...retention(1, 2),
       MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true },
     });
-    reader = startReader(clocked.server, 'life.rows', packages);
+    reader = startReader(clocked.server, 'labs.rows', packages);
     const { read } = reader;
     // Clients keep sending the original name of this column.
     let column = 'host';
     const answered = async () => {
-      const sql = `SELECT ${column}, to_nanoseconds(time), measure_value::bigint FROM life.rows`;
+      const sql = `SELECT ${column}, to_nanoseconds(time), measure_value::bigint FROM labs.rows`;
       return (await clocked.rows(sql)).map((row) => row.join(' ')).sort();
     };
     const seen = ({ rows }: Read, name = column) =>
@@ -85,11 +85,11 @@ describe('PyIceberg', needs('python'), () => {
       await clocked.write('rows', [...first.values()]);
       version += 1;
       const where = `WHERE ${column} = 'host ${random.integer(3)}' AND measure_value::bigint < 400`;
-      const changes = ['DELETE FROM life.rows', 'UPDATE life.rows SET measure_value::bigint = 500'];
+      const changes = ['DELETE FROM labs.rows', 'UPDATE labs.rows SET measure_value::bigint = 500'];
       const change = changes[random.integer(4)];
       if (change !== undefined) await clocked.rows(`${change} ${where}`);
       if (step % 3 === 1) {
-        await clocked.rows(`ALTER TABLE life.rows RENAME COLUMN ${column} TO host_${step}`);
+        await clocked.rows(`ALTER TABLE labs.rows RENAME COLUMN ${column} TO host_${step}`);
         column = `host_${step}`;
       }
       // In the end some rows have expired, and others in the same files have not.
@@ -108,15 +108,15 @@ describe('PyIceberg', needs('python'), () => {
 
   test('sees the rows of a re-tiled table, without those that are deleted', async () => {
     const fleet = await startClockedServer({ tileRows: FLEET_TILE_ROWS });
-    const { read, stop } = startReader(fleet.server, 'life.fleet', packages);
+    const { read, stop } = startReader(fleet.server, 'labs.fleet', packages);
     onTestFinished(async () => {
       stop();
       await fleet.server.dispose();
     });
     await writeFleet(fleet, 'fleet');
     await retile(fleet, 'fleet');
-    await fleet.rows(`DELETE FROM life.fleet WHERE host = '${hostOf(7)}'`);
-    const sql = 'SELECT host, to_milliseconds(time), measure_value::bigint FROM life.fleet';
+    await fleet.rows(`DELETE FROM labs.fleet WHERE host = '${hostOf(7)}'`);
+    const sql = 'SELECT host, to_milliseconds(time), measure_value::bigint FROM labs.fleet';
     const seen = (await read()).rows.map(
       (row) => `${row['host']} ${Number(row['time']) / 1000} ${row['measure_value::bigint']}`,
     );
@@ -144,7 +144,7 @@ describe('PyIceberg', needs('python'), () => {
       [`${day}-00`, 1],
     ] as const) {
       reader?.stop();
-      reader = startReader(clocked.server, `life.days~${period}`, packages);
+      reader = startReader(clocked.server, `labs.days~${period}`, packages);
       const { rows, deleted } = await reader.read();
       const expected = times
         .filter((timeMs) => timeMs >= Date.parse(day) && timeMs < Date.parse(day) + hours * HOUR)

@@ -58,7 +58,7 @@ test('hot, sealed and rewritten rows give its results', {
   const clocked = await startClockedServer({ tileRows: 100_000 });
   onTestFinished(() => clocked.server.dispose());
   const clients = ['sealed', 'both', 'hot'].map((table) =>
-    promqlClient(clocked.server, `life/${table}`),
+    promqlClient(clocked.server, `labs/${table}`),
   );
   const allBut = (third: number) =>
     series.map(({ labels, samples }) => ({

@@ -39,7 +39,7 @@ test('a rolling upgrade from the previous release loses no row', needs('history'
   await createDatabase(first.server);
   const late = { MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true } };
   for (const { table } of TABLES) await first.createTable(table, { ...retention(3, 30), ...late });
-  const all = TABLES.map((one) => new Traffic({ members, database: 'life', writers: 1, ...one }));
+  const all = TABLES.map((one) => new Traffic({ members, database: 'labs', writers: 1, ...one }));
 
   const expectServing = async (upgraded: number): Promise<void> => {
     const versions = async () =>

@@ -12,12 +12,12 @@ test('the tile map divides a window by series key, and shows what a value prunes
   await createDatabase(server());
   await writeFleet(clocked, 'fleet');
   await retile(clocked, 'fleet');
-  const plan = await clocked.explain(`SELECT * FROM life.fleet WHERE host = '${hostOf(111)}'`);
+  const plan = await clocked.explain(`SELECT * FROM labs.fleet WHERE host = '${hostOf(111)}'`);
   const [read, all] = /(\d+) of (\d+) objects/.exec(plan)!.slice(1).map(Number);
 
   const page = await open();
   await page.getByRole('link', { name: 'Tiles' }).click();
-  await page.getByLabel('Table').selectOption('life.fleet');
+  await page.getByLabel('Table').selectOption('labs.fleet');
   const window = page.getByRole('button', { name: /^Window \d+/ });
   await window.click();
   expect(await page.locator('.object').count()).toBe(all);

@@ -136,9 +136,9 @@ test('the next server finishes all work', async () => {
   // A later server may have crashed in the re-tiling of this table, before it had all of its own.
   const fleet = written.find(({ point }) => point.startsWith('retile'));
   if (crashCount >= CRASH_POINTS.length) {
-    const objects = await last.rows(`SHOW OBJECTS FROM life.${fleet?.ledger.table}`);
+    const objects = await last.rows(`SHOW OBJECTS FROM labs.${fleet?.ledger.table}`);
     expect(objects.map((row) => `${row.at(-2)}`)).toContain('true');
-    const table = `life.${fleet?.ledger.table}`;
+    const table = `labs.${fleet?.ledger.table}`;
     const [[host] = []] = await last.rows(`SELECT min(host) FROM ${table}`);
     const sql = `SELECT * FROM ${table} WHERE host = '${host}' ORDER BY time`;
     const indexed = `/*+ NO_FAST_PATHS(object_cache) */ ${sql}`;

@@ -59,7 +59,7 @@ export class Ledger {
   async delete(clocked: ClockedServer, host: string): Promise<void> {
     const rows = [...this.#rows.values()].filter((row) => row.host === host);
     for (const row of rows) row.possible = [...row.possible, undefined];
-    await clocked.rows(`DELETE FROM life.${this.table} WHERE host = '${host}'`);
+    await clocked.rows(`DELETE FROM labs.${this.table} WHERE host = '${host}'`);
     for (const row of rows) row.possible = [undefined];
   }
 
@@ -91,10 +91,10 @@ export class Ledger {
    * Describes the differences between the table and this ledger. Rows before `keptMs` must be gone.
    */
   async faults(clocked: ClockedServer, keptMs: number): Promise<readonly string[]> {
-    const sql = `SELECT host, to_milliseconds(time), measure_value::bigint FROM life.${this.table}`;
+    const sql = `SELECT host, to_milliseconds(time), measure_value::bigint FROM labs.${this.table}`;
     const found = new Map<string, (string | null)[]>();
     // A table whose server crashed before the first write has no columns yet.
-    const columns = await clocked.rows(`DESCRIBE life.${this.table}`);
+    const columns = await clocked.rows(`DESCRIBE labs.${this.table}`);
     const hasColumns = columns.some(([name]) => name === 'host');
     for (const [host, timeMs, value] of hasColumns ? await clocked.rows(sql) : []) {
       const key = `${host} ${timeMs}`;

@@ -44,22 +44,22 @@ async function restart(): Promise<void> {
 }
 
 test('comments are shown wherever tables and columns are described', async () => {
-  const plain = await clocked.rows('DESCRIBE life.sensors');
+  const plain = await clocked.rows('DESCRIBE labs.sensors');
   expect(plain[0]).toHaveLength(3);
   const answer = [['true']];
   const text = "What the hall's sensors say";
   const quoted = text.replace("'", "''");
-  expect(await clocked.rows(`COMMENT ON TABLE life.sensors IS '${quoted}'`)).toEqual(answer);
-  expect(await clocked.rows("COMMENT ON COLUMN life.sensors.HUMIDITY IS '%'")).toEqual(answer);
+  expect(await clocked.rows(`COMMENT ON TABLE labs.sensors IS '${quoted}'`)).toEqual(answer);
+  expect(await clocked.rows("COMMENT ON COLUMN labs.sensors.HUMIDITY IS '%'")).toEqual(answer);
   await restart();
-  expect(await clocked.rows('DESCRIBE life.sensors')).toEqual(
+  expect(await clocked.rows('DESCRIBE labs.sensors')).toEqual(
     plain.map((row) => [...row, row[0] === 'humidity' ? '%' : null]),
   );
   const ofTables = 'SELECT table_name, comment FROM system.metadata.table_comments';
   expect(await clocked.rows(ofTables)).toEqual([['sensors', text]]);
   const ofColumns = 'SELECT column_name, comment FROM information_schema.columns';
   expect(await clocked.rows(`${ofColumns} WHERE comment IS NOT NULL`)).toEqual([['humidity', '%']]);
-  const [[made] = ['']] = await clocked.rows('SHOW CREATE TABLE life.sensors');
+  const [[made] = ['']] = await clocked.rows('SHOW CREATE TABLE labs.sensors');
   expect(made).toContain(`"humidity" double COMMENT '%'`);
   expect(made).toContain(`)\nCOMMENT '${quoted}'`);
 });
@@ -67,30 +67,30 @@ test('comments are shown wherever tables and columns are described', async () =>
 /** Sums a column with queries that read memory, objects and summaries, and through SQL. */
 async function expectSums(column: string, of: 'host' | 'machine', sum: number, rows: number) {
   const answer = [[`${rows}`, `${sum}.0`]];
-  const asked = `SELECT count(${column}), sum(${column}) FROM life.sensors`;
+  const asked = `SELECT count(${column}), sum(${column}) FROM labs.sensors`;
   expect(await clocked.rows(asked)).toEqual(answer);
   expect(await clocked.rows(`${asked} WHERE ${column} >= 0 AND random() < 2`)).toEqual(answer);
   const groups = await clocked.rows(
-    `SELECT ${of}, sum(${column}) FROM life.sensors WHERE ${of} <> 'x' GROUP BY ${of} ORDER BY 1`,
+    `SELECT ${of}, sum(${column}) FROM labs.sensors WHERE ${of} <> 'x' GROUP BY ${of} ORDER BY 1`,
   );
   expect(groups.map(([name]) => name)).toEqual(['h0', 'h1', 'h2']);
   expect(groups.reduce((all, [, each]) => all + Number(each), 0)).toBe(sum);
-  const some = `SELECT ${column} FROM life.sensors WHERE ${of} = 'h1' AND ${column} IS NOT NULL`;
+  const some = `SELECT ${column} FROM labs.sensors WHERE ${of} = 'h1' AND ${column} IS NOT NULL`;
   expect(await clocked.rows(some)).toHaveLength(rows / 3);
 }
 
 test('renaming a measure applies to stored rows at once, and clients may send the old name', async () => {
   const sum = 3 * ((59 * 60) / 2);
   await expectSums('temprature', 'host', sum, 180);
-  const rename = 'ALTER TABLE life.sensors RENAME COLUMN temprature TO temperature';
+  const rename = 'ALTER TABLE labs.sensors RENAME COLUMN temprature TO temperature';
   expect(await clocked.rows(rename)).toEqual([['true']]);
   // An SDK may have retried it.
   expect(await clocked.rows(rename)).toEqual([['true']]);
   await expectSums('temperature', 'host', sum, 180);
-  await expect(clocked.rows('SELECT temprature FROM life.sensors')).rejects.toThrow(
+  await expect(clocked.rows('SELECT temprature FROM labs.sensors')).rejects.toThrow(
     /Column 'temprature' does not exist/,
   );
-  await expect(clocked.rows("COMMENT ON COLUMN life.sensors.temprature IS ''")).rejects.toThrow(
+  await expect(clocked.rows("COMMENT ON COLUMN labs.sensors.temprature IS ''")).rejects.toThrow(
     /its name is 'temperature'/,
   );
   const now = await clocked.now();
@@ -110,24 +110,24 @@ test('renaming a measure applies to stored rows at once, and clients may send th
 });
 
 test('series keep their identity when a dimension is renamed', async () => {
-  const before = await clocked.rows('SELECT count(*) FROM life.sensors');
+  const before = await clocked.rows('SELECT count(*) FROM labs.sensors');
   const repeated = reading('h1', (await clocked.now()) - MINUTE, { humidity: 7 });
   await clocked.write('sensors', [repeated]);
-  await clocked.rows('ALTER TABLE life.sensors RENAME COLUMN host TO machine');
+  await clocked.rows('ALTER TABLE labs.sensors RENAME COLUMN host TO machine');
   const [host] = repeated.Dimensions;
   const renamed = { ...repeated, Dimensions: [{ ...host!, Name: 'machine' }] };
   await clocked.write('sensors', [repeated, renamed]);
   const count = [[`${Number(before[0]?.[0]) + 1}`]];
-  expect(await clocked.rows('SELECT count(*) FROM life.sensors')).toEqual(count);
+  expect(await clocked.rows('SELECT count(*) FROM labs.sensors')).toEqual(count);
   await clocked.advance('1d');
   await restart();
-  expect(await clocked.rows('SELECT count(*) FROM life.sensors')).toEqual(count);
+  expect(await clocked.rows('SELECT count(*) FROM labs.sensors')).toEqual(count);
   await expectSums('temperature', 'machine', 3 * ((59 * 60) / 2) + 6, 183);
 });
 
 test('a table cannot take the name of another', async () => {
   await clocked.createTable('empty');
-  await expect(clocked.rows('ALTER TABLE life.empty RENAME TO sensors')).rejects.toThrow(
+  await expect(clocked.rows('ALTER TABLE labs.empty RENAME TO sensors')).rejects.toThrow(
     /already exists/,
   );
 });
@@ -137,7 +137,7 @@ test('the dependencies of a scheduled query cannot be altered until it is disabl
   const { Arn: ScheduledQueryArn } = await query.send(
     new CreateScheduledQueryCommand({
       Name: 'hourly',
-      QueryString: `SELECT machine, max(time) AS at, max(temperature) AS most FROM life.sensors
+      QueryString: `SELECT machine, max(time) AS at, max(temperature) AS most FROM labs.sensors
         WHERE time <= @scheduled_runtime GROUP BY machine`,
       ScheduleConfiguration: { ScheduleExpression: 'rate(1 hour)' },
       NotificationConfiguration: { SnsConfiguration: { TopicArn: 'topic' } },
@@ -145,7 +145,7 @@ test('the dependencies of a scheduled query cannot be altered until it is disabl
       ErrorReportConfiguration: { S3Configuration: { BucketName: 'reports' } },
       TargetConfiguration: {
         TimestreamConfiguration: {
-          DatabaseName: 'life',
+          DatabaseName: 'labs',
           TableName: 'empty',
           TimeColumn: 'at',
           DimensionMappings: [{ Name: 'machine', DimensionValueType: 'VARCHAR' }],
@@ -155,28 +155,28 @@ test('the dependencies of a scheduled query cannot be altered until it is disabl
     }),
   );
   const needed = [
-    'ALTER TABLE life.sensors RENAME COLUMN temperature TO heat',
-    'ALTER TABLE life.sensors DROP COLUMN temperature',
-    'ALTER TABLE life.sensors RENAME TO readings',
-    'ALTER TABLE life.empty RENAME TO results',
+    'ALTER TABLE labs.sensors RENAME COLUMN temperature TO heat',
+    'ALTER TABLE labs.sensors DROP COLUMN temperature',
+    'ALTER TABLE labs.sensors RENAME TO readings',
+    'ALTER TABLE labs.empty RENAME TO results',
   ];
   for (const sql of needed) await expect(clocked.rows(sql)).rejects.toThrow(/would fail.*hourly/);
-  await clocked.rows('ALTER TABLE life.sensors RENAME COLUMN humidity TO damp');
-  await clocked.rows('ALTER TABLE life.sensors RENAME COLUMN damp TO humidity');
+  await clocked.rows('ALTER TABLE labs.sensors RENAME COLUMN humidity TO damp');
+  await clocked.rows('ALTER TABLE labs.sensors RENAME COLUMN damp TO humidity');
   await query.send(new UpdateScheduledQueryCommand({ ScheduledQueryArn, State: 'DISABLED' }));
-  await clocked.rows('ALTER TABLE life.empty RENAME TO results');
+  await clocked.rows('ALTER TABLE labs.empty RENAME TO results');
 });
 
 test('a dropped column is gone, and writing to its name creates a new column', async () => {
-  const count = await clocked.rows('SELECT count(*) FROM life.sensors');
-  await clocked.rows('ALTER TABLE life.sensors DROP COLUMN humidity');
-  const names = async () => (await clocked.rows('DESCRIBE life.sensors')).map(([name]) => name);
+  const count = await clocked.rows('SELECT count(*) FROM labs.sensors');
+  await clocked.rows('ALTER TABLE labs.sensors DROP COLUMN humidity');
+  const names = async () => (await clocked.rows('DESCRIBE labs.sensors')).map(([name]) => name);
   expect(await names()).toEqual(['machine', 'measure_name', 'time', 'temperature']);
   const now = await clocked.now();
   const { MeasureValues: _, ...record } = reading('h0', now, {});
   const text = [{ Name: 'humidity', Value: 'damp', Type: 'VARCHAR' as const }];
   await clocked.write('sensors', [{ ...record, MeasureValues: text }]);
-  const asked = 'SELECT humidity, count(*) FROM life.sensors GROUP BY humidity ORDER BY 2';
+  const asked = 'SELECT humidity, count(*) FROM labs.sensors GROUP BY humidity ORDER BY 2';
   const groups = [
     ['damp', '1'],
     [null, `${count[0]?.[0]}`],
@@ -186,10 +186,10 @@ test('a dropped column is gone, and writing to its name creates a new column', a
   await restart();
   expect(await clocked.rows(asked)).toEqual(groups);
   // Rows without any measure are still rows.
-  await clocked.rows('ALTER TABLE life.sensors DROP COLUMN humidity');
-  await clocked.rows('ALTER TABLE life.sensors DROP COLUMN temperature');
+  await clocked.rows('ALTER TABLE labs.sensors DROP COLUMN humidity');
+  await clocked.rows('ALTER TABLE labs.sensors DROP COLUMN temperature');
   await clocked.advance('1d');
-  expect(await clocked.rows('SELECT count(*) FROM life.sensors')).toEqual([
+  expect(await clocked.rows('SELECT count(*) FROM labs.sensors')).toEqual([
     [`${Number(count[0]?.[0]) + 1}`],
   ]);
 });
@@ -197,10 +197,10 @@ test('a dropped column is gone, and writing to its name creates a new column', a
 test('a former name gets a column of its own when it is dropped', async () => {
   const now = await clocked.now();
   await clocked.write('sensors', [reading('h0', now, { speed: 1 })]);
-  await clocked.rows('ALTER TABLE life.sensors RENAME COLUMN speed TO rpm');
-  await clocked.rows('ALTER TABLE life.sensors DROP COLUMN speed');
+  await clocked.rows('ALTER TABLE labs.sensors RENAME COLUMN speed TO rpm');
+  await clocked.rows('ALTER TABLE labs.sensors DROP COLUMN speed');
   await clocked.write('sensors', [reading('h0', now + 1, { speed: 2, rpm: 3 })]);
-  const asked = 'SELECT rpm, speed FROM life.sensors WHERE rpm IS NOT NULL ORDER BY time';
+  const asked = 'SELECT rpm, speed FROM labs.sensors WHERE rpm IS NOT NULL ORDER BY time';
   expect(await clocked.rows(asked)).toEqual([
     ['1.0', null],
     ['3.0', '2.0'],
@@ -209,23 +209,23 @@ test('a former name gets a column of its own when it is dropped', async () => {
 
 test('the audit log records who altered a table', () => {
   expect(clocked.server.log()).toMatch(
-    /"trail":"change","operation":"UpdateTable".*"resource":"database\/life\/table\/sensors"/,
+    /"trail":"change","operation":"UpdateTable".*"resource":"database\/labs\/table\/sensors"/,
   );
 });
 
 test.each([
-  ["COMMENT ON TABLE life.nowhere IS 'x'", /Table life.nowhere does not exist/],
-  ["COMMENT ON COLUMN life.sensors.pressure IS 'x'", /Column 'pressure' does not exist/],
-  [`COMMENT ON TABLE life.sensors IS '${'x'.repeat(1001)}'`, /at most 1000 characters/],
-  ['COMMENT ON TABLE life.sensors IS 5', /syntax is invalid at line 1:34/],
-  ['ALTER TABLE life.sensors RENAME COLUMN pressure TO x', /Column 'pressure' does not exist/],
-  ['ALTER TABLE life.sensors RENAME COLUMN climate TO x', /'climate' is a measure name/],
-  ['ALTER TABLE life.sensors RENAME COLUMN time TO x', /'time' has the same name in all tables/],
-  ['ALTER TABLE life.sensors RENAME COLUMN rpm TO time', /reserved/],
-  ['ALTER TABLE life.sensors RENAME COLUMN rpm TO machine', /'machine' already exists/],
-  ['ALTER TABLE life.sensors DROP COLUMN machine', /can drop measures only/],
-  ['ALTER TABLE life.sensors RENAME TO "x y"', /characters that are not allowed/],
-  ['ALTER TABLE life.sensors RENAME TO nowhere.sensors', /nowhere/],
+  ["COMMENT ON TABLE labs.nowhere IS 'x'", /Table labs.nowhere does not exist/],
+  ["COMMENT ON COLUMN labs.sensors.pressure IS 'x'", /Column 'pressure' does not exist/],
+  [`COMMENT ON TABLE labs.sensors IS '${'x'.repeat(1001)}'`, /at most 1000 characters/],
+  ['COMMENT ON TABLE labs.sensors IS 5', /syntax is invalid at line 1:34/],
+  ['ALTER TABLE labs.sensors RENAME COLUMN pressure TO x', /Column 'pressure' does not exist/],
+  ['ALTER TABLE labs.sensors RENAME COLUMN climate TO x', /'climate' is a measure name/],
+  ['ALTER TABLE labs.sensors RENAME COLUMN time TO x', /'time' has the same name in all tables/],
+  ['ALTER TABLE labs.sensors RENAME COLUMN rpm TO time', /reserved/],
+  ['ALTER TABLE labs.sensors RENAME COLUMN rpm TO machine', /'machine' already exists/],
+  ['ALTER TABLE labs.sensors DROP COLUMN machine', /can drop measures only/],
+  ['ALTER TABLE labs.sensors RENAME TO "x y"', /characters that are not allowed/],
+  ['ALTER TABLE labs.sensors RENAME TO nowhere.sensors', /nowhere/],
 ])('an invalid statement changes nothing: %.60s', async (sql, message) => {
   await expect(clocked.rows(sql)).rejects.toThrow(message);
 });

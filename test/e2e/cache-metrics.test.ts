@@ -15,7 +15,7 @@ test('the caches of all threads report their hits, misses and evictions', async 
   await clocked.advance('3h');
   const before = await count('summary', 'evictions');
   for (let run = 0; run < 3; run++)
-    await clocked.rows('SELECT stddev(measure_value::bigint) FROM life.cars');
+    await clocked.rows('SELECT stddev(measure_value::bigint) FROM labs.cars');
 
   expect(await count('plan', 'hits')).toBeGreaterThanOrEqual(2);
   expect(await count('object', 'hits')).toBe(0);

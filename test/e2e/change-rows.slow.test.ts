@@ -44,19 +44,19 @@ async function expectLeft(): Promise<void> {
     const some = values.filter(({ host }) => host === name);
     return [name, `${some.length}`, `${sumOf(some)}`];
   });
-  expect(await clocked.rows('SELECT count(*) FROM life.loads')).toEqual([[`${values.length}`]]);
-  const grouped = 'SELECT host, count(*), sum(measure_value::bigint) FROM life.loads GROUP BY host';
+  expect(await clocked.rows('SELECT count(*) FROM labs.loads')).toEqual([[`${values.length}`]]);
+  const grouped = 'SELECT host, count(*), sum(measure_value::bigint) FROM labs.loads GROUP BY host';
   expect(await clocked.rows(`${grouped} ORDER BY host`)).toEqual(groups);
-  const rows = await clocked.rows('SELECT host, to_milliseconds(time) FROM life.loads');
+  const rows = await clocked.rows('SELECT host, to_milliseconds(time) FROM labs.loads');
   expect(rows.map(([host, timeMs]) => `${host} ${timeMs}`).sort()).toEqual([...left.keys()].sort());
-  const sql = "SELECT count(*) FROM life.loads WHERE concat(host, '') <> '' AND random() < 2";
+  const sql = "SELECT count(*) FROM labs.loads WHERE concat(host, '') <> '' AND random() < 2";
   expect(await clocked.rows(sql)).toEqual([[`${values.length}`]]);
 }
 
 async function expectDeleted(condition: string, isTaken: (value: number, host: string) => boolean) {
   const taken = [...left].filter(([, { host, value }]) => isTaken(value, host));
   expect(taken.length).toBeGreaterThan(0);
-  const statement = `DELETE FROM life.loads WHERE ${condition}`;
+  const statement = `DELETE FROM labs.loads WHERE ${condition}`;
   const answer = [[`${taken.length}`]];
   expect(await clocked.rows(`EXPLAIN ${statement}`)).toEqual(answer);
   expect(await clocked.rows(statement)).toEqual(answer);
@@ -87,7 +87,7 @@ test('an automatic client retry does not resurrect deleted rows', async () => {
   const condition = `host = '${host}' AND time = from_milliseconds(${timeMs})`;
   const { url: endpoint, accessKeyId, secretAccessKey } = clocked.server;
   const command = new WriteRecordsCommand({
-    DatabaseName: 'life',
+    DatabaseName: 'labs',
     TableName: 'loads',
     Records: [point(host, timeMs, value)],
   });
@@ -102,7 +102,7 @@ test('an automatic client retry does not resurrect deleted rows', async () => {
     (next) => async (request) => {
       const answer = await next(request);
       if (attempts++ > 0) return answer;
-      expect(await clocked.rows(`DELETE FROM life.loads WHERE ${condition}`)).toEqual([['1']]);
+      expect(await clocked.rows(`DELETE FROM labs.loads WHERE ${condition}`)).toEqual([['1']]);
       throw Object.assign(new Error('the answer is lost'), { code: 'ECONNRESET' });
     },
     { step: 'finalizeRequest', priority: 'low' },
@@ -122,7 +122,7 @@ test('background work does not resurrect deleted rows, and their files are remov
   await expectLeft();
   await clocked.advance('25h');
   await expectLeft();
-  expect(await clocked.rows('UNDELETE FROM life.loads WHERE true')).toEqual([['0']]);
+  expect(await clocked.rows('UNDELETE FROM labs.loads WHERE true')).toEqual([['0']]);
   const files = await clocked.objects('tiles/');
   expect(await clocked.metric('tessera_magnetic_objects')).toBe(files.length);
   await clocked.server.stop();
@@ -132,7 +132,7 @@ test('background work does not resurrect deleted rows, and their files are remov
 
 test('an UPDATE changes measures, and runs only once if the request is retried', async () => {
   const QueryString =
-    "UPDATE life.loads SET measure_value::bigint = measure_value::bigint - 1000 WHERE host = 'h0'";
+    "UPDATE labs.loads SET measure_value::bigint = measure_value::bigint - 1000 WHERE host = 'h0'";
   const command = { QueryString, ClientToken: 'c'.repeat(40) };
   const ask = async () => {
     const { Rows } = await clocked.server.query.send(new QueryCommand(command));
@@ -152,14 +152,14 @@ test('back-to-back mutations respect pending deletion lists, which are later rem
   const value = 'measure_value::bigint';
   const change = (sql: string, remainder: number, how = '') =>
     clocked.rows(`${sql} WHERE ${value} > 0 AND ${value} % 7 = ${remainder}${how}`);
-  await change('DELETE FROM life.loads', 1);
-  await change('DELETE FROM life.loads', 2);
-  await change('DELETE FROM life.loads', 3);
-  await change(`UPDATE life.loads SET ${value} = ${value} + 700`, 4);
-  await change('DELETE FROM life.loads', 5);
-  await change('UNDELETE FROM life.loads', 2);
-  await change('DELETE FROM life.loads', 5, ' PERMANENTLY');
-  await change('DELETE FROM life.loads', 6);
+  await change('DELETE FROM labs.loads', 1);
+  await change('DELETE FROM labs.loads', 2);
+  await change('DELETE FROM labs.loads', 3);
+  await change(`UPDATE labs.loads SET ${value} = ${value} + 700`, 4);
+  await change('DELETE FROM labs.loads', 5);
+  await change('UNDELETE FROM labs.loads', 2);
+  await change('DELETE FROM labs.loads', 5, ' PERMANENTLY');
+  await change('DELETE FROM labs.loads', 6);
   for (const [key, row] of left) {
     if ([1, 3, 5, 6].includes(row.value % 7)) left.delete(key);
     if (row.value % 7 === 4) left.set(key, { ...row, value: row.value + 700 });
@@ -167,24 +167,24 @@ test('back-to-back mutations respect pending deletion lists, which are later rem
   await expectLeft();
   await clocked.advance('25h');
   await expectLeft();
-  const tiles = await clocked.rows('SHOW TILES FROM life.loads');
+  const tiles = await clocked.rows('SHOW TILES FROM labs.loads');
   const objects = tiles.reduce((sum, tile) => sum + Number(tile[9]), 0);
   expect(await clocked.metric('tessera_magnetic_objects')).toBe(objects);
 });
 
 test.each([
-  ['DELETE FROM life.loads', /syntax is invalid at line 1:23/],
-  ['DELETE FROM life.nowhere WHERE true', /Table life.nowhere does not exist/],
-  ['DELETE FROM life.loads WHERE host', /WHERE clause must evaluate to a boolean/],
-  ['DELETE FROM life.loads WHERE 1 / (length(host) - 2) = 1', /[Dd]ivision by zero/],
+  ['DELETE FROM labs.loads', /syntax is invalid at line 1:23/],
+  ['DELETE FROM labs.nowhere WHERE true', /Table labs.nowhere does not exist/],
+  ['DELETE FROM labs.loads WHERE host', /WHERE clause must evaluate to a boolean/],
+  ['DELETE FROM labs.loads WHERE 1 / (length(host) - 2) = 1', /[Dd]ivision by zero/],
   [
-    'DELETE FROM life.loads WHERE host IN (SELECT host FROM life.loads)',
+    'DELETE FROM labs.loads WHERE host IN (SELECT host FROM labs.loads)',
     /DELETE cannot contain a sub-query/,
   ],
-  ['UPDATE life.loads SET time = now() WHERE true', /but not 'time'/],
-  ['UPDATE life.loads SET measure_value::bigint = 0.5 WHERE true', /types don't match/],
+  ['UPDATE labs.loads SET time = now() WHERE true', /but not 'time'/],
+  ['UPDATE labs.loads SET measure_value::bigint = 0.5 WHERE true', /types don't match/],
   [
-    'UPDATE life.loads SET measure_value::bigint = max(1) WHERE true',
+    'UPDATE labs.loads SET measure_value::bigint = max(1) WHERE true',
     /cannot contain aggregations/,
   ],
 ])('an invalid statement changes nothing: %s', async (sql, message) => {
@@ -197,14 +197,14 @@ test('a mutation selects rows by a value that looks like generated SQL', async (
   await clocked.createTable('quoted');
   const now = await clocked.now();
   await clocked.write('quoted', [point(host, now, 1), point('other', now, 2)]);
-  expect(await clocked.rows(`DELETE FROM life.quoted WHERE host = '${host}'`)).toEqual([['1']]);
-  expect(await clocked.rows('SELECT host FROM life.quoted')).toEqual([['other']]);
+  expect(await clocked.rows(`DELETE FROM labs.quoted WHERE host = '${host}'`)).toEqual([['1']]);
+  expect(await clocked.rows('SELECT host FROM labs.quoted')).toEqual([['other']]);
 });
 
 test('the retry of a DELETE that found nothing leaves the rows that were written since', async () => {
   await clocked.createTable('retried');
   await clocked.write('retried', [point('other', await clocked.now(), 1)]);
-  const QueryString = "DELETE FROM life.retried WHERE host = 'later'";
+  const QueryString = "DELETE FROM labs.retried WHERE host = 'later'";
   const command = { QueryString, ClientToken: 'd'.repeat(40) };
   const ask = async () => (await clocked.server.query.send(new QueryCommand(command))).Rows;
   expect(await ask()).toEqual([{ Data: [{ ScalarValue: '0' }] }]);
@@ -212,5 +212,5 @@ test('the retry of a DELETE that found nothing leaves the rows that were written
   await clocked.server.stop();
   clocked = await startClockedServer({ tileRows: 500, dataDir: clocked.server.dataDir });
   expect(await ask()).toEqual([{ Data: [{ ScalarValue: '0' }] }]);
-  expect(await clocked.rows('SELECT count(*) FROM life.retried')).toEqual([['2']]);
+  expect(await clocked.rows('SELECT count(*) FROM labs.retried')).toEqual([['2']]);
 });

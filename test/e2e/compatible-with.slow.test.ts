@@ -6,7 +6,7 @@ import { FLEET_ROWS, loadFleet, objectsOfAHost, sumOfFleet } from '../support/sm
 import { makeDataDir, runCommand } from '../support/tessera.ts';
 
 const CREATE_VIEW =
-  'CREATE MATERIALIZED VIEW life.days AS SELECT bin(time, 1d), count(*) AS n FROM life.fleet GROUP BY 1';
+  'CREATE MATERIALIZED VIEW labs.days AS SELECT bin(time, 1d), count(*) AS n FROM labs.fleet GROUP BY 1';
 
 test('tiles that were offloaded while re-tiling was held back are re-tiled afterwards', async () => {
   const dataDir = await makeDataDir();

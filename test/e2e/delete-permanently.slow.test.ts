@@ -34,7 +34,7 @@ test('a permanent DELETE leaves no trace in logs or objects, and cannot be undon
   await clocked.write('others', rows);
   await clocked.advance('2d');
   await clocked.write('people', [secret(await clocked.now())]);
-  const of = "FROM life.people WHERE measure_name = 'note'";
+  const of = "FROM labs.people WHERE measure_name = 'note'";
   expect(await clocked.rows(`DELETE ${of}`)).toEqual([['2']]);
   const before = await traces();
   for (const trace of [/^log\/shard-0\//, /^log\/metadata\//, /\.parquet$/]) {
@@ -42,21 +42,21 @@ test('a permanent DELETE leaves no trace in logs or objects, and cannot be undon
   }
   // Rows that were deleted before count, too.
   expect(await clocked.rows(`DELETE ${of} PERMANENTLY`)).toEqual([['2']]);
-  const done = '"table":"life.people","seconds":';
+  const done = '"table":"labs.people","seconds":';
   await expect.poll(() => clocked.server.log(), { timeout: 60_000 }).toContain(done);
   expect(await traces()).toEqual([]);
   await expect(clocked.rows(`UNDELETE ${of}`)).rejects.toThrow(
     'What was deleted PERMANENTLY cannot be brought back.',
   );
-  expect(await clocked.rows('SELECT count(*) FROM life.people')).toEqual([['50']]);
-  expect(await clocked.rows('SELECT count(*) FROM life.others')).toEqual([['50']]);
+  expect(await clocked.rows('SELECT count(*) FROM labs.people')).toEqual([['50']]);
+  expect(await clocked.rows('SELECT count(*) FROM labs.others')).toEqual([['50']]);
   await clocked.server.stop();
   clocked = await startClockedServer({ dataDir: clocked.server.dataDir });
-  expect(await clocked.rows('SELECT count(*) FROM life.people')).toEqual([['50']]);
+  expect(await clocked.rows('SELECT count(*) FROM labs.people')).toEqual([['50']]);
 });
 
 const erased = (table: string) =>
-  clocked.server.log().includes(`"table":"life.${table}","seconds":`);
+  clocked.server.log().includes(`"table":"labs.${table}","seconds":`);
 
 test('a restart does not repeat an erasure, and an Iceberg snapshot delays only its table', async () => {
   const backup = await makeDataDir();
@@ -72,9 +72,9 @@ test('a restart does not repeat an erasure, and an Iceberg snapshot delays only 
     await clocked.createTable(table);
     await clocked.write(table, [secret(await clocked.now())]);
   }
-  expect((await fetch(`${url}/v1/namespaces/life/tables/read`, { headers })).status).toBe(200);
+  expect((await fetch(`${url}/v1/namespaces/labs/tables/read`, { headers })).status).toBe(200);
   for (const table of ['read', 'unread']) {
-    expect(await clocked.rows(`DELETE FROM life."${table}" WHERE true PERMANENTLY`)).toEqual([
+    expect(await clocked.rows(`DELETE FROM labs."${table}" WHERE true PERMANENTLY`)).toEqual([
       ['1'],
     ]);
   }

@@ -8,7 +8,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type ClockedServer, point, startClockedServer } from '../support/clocked-server.ts';
 import { makeDataDir, runCommand } from '../support/tessera.ts';
 
-const DELETED = "FROM life.loads WHERE host = 'h1'";
+const DELETED = "FROM labs.loads WHERE host = 'h1'";
 
 let clocked: ClockedServer;
 /** Holds the backup, the exports and the restored data. */
@@ -46,10 +46,10 @@ test('UNLOAD and export contain only the remaining rows', async () => {
   const options = "WITH (format = 'CSV', compression = 'NONE', include_header = 'true')";
   const { dataDir } = clocked.server;
   await mkdir(join(dataDir, 'buckets', 'results'), { recursive: true });
-  await clocked.rows(`UNLOAD (SELECT host FROM life.loads) TO 's3://results/' ${options}`);
+  await clocked.rows(`UNLOAD (SELECT host FROM labs.loads) TO 's3://results/' ${options}`);
   const unloaded = await linesIn(join(dataDir, 'buckets', 'results'));
   const to = join(directory, 'export');
-  const table = ['--database', 'life', '--table', 'loads'];
+  const table = ['--database', 'labs', '--table', 'loads'];
   const { code } = await runCommand(['export', ...table, '--to', to, '--data', dataDir]);
   expect(code).toBe(0);
   for (const lines of [unloaded, await linesIn(to)]) {
@@ -72,9 +72,9 @@ test('a restored backup has the remaining rows, and can undelete the others', as
   expect(code).toBe(0);
   const restored = await startClockedServer({ dataDir: into });
   try {
-    expect(await restored.rows('SELECT count(*) FROM life.loads')).toEqual([['180']]);
+    expect(await restored.rows('SELECT count(*) FROM labs.loads')).toEqual([['180']]);
     expect(await restored.rows(`UNDELETE ${DELETED}`)).toEqual([['60']]);
-    expect(await restored.rows('SELECT count(*) FROM life.loads')).toEqual([['240']]);
+    expect(await restored.rows('SELECT count(*) FROM labs.loads')).toEqual([['240']]);
   } finally {
     await restored.server.dispose();
   }

@@ -18,7 +18,7 @@ let clocked: ClockedServer;
 let start: number;
 let random: RandomMetrics;
 
-const client = (table: string) => promqlClient(clocked.server, `life/${table}`);
+const client = (table: string) => promqlClient(clocked.server, `labs/${table}`);
 const sql = async (text: string) => (await clocked.rows(text)).join(' ');
 const range = (query: string, step: number, shift = 0): Query => ({
   query,
@@ -68,7 +68,7 @@ beforeAll(async () => {
     ['long', 'retention = 10d'],
   ]) {
     await clocked.createTable(table!);
-    await sql(`ALTER TABLE life.${table} SET PROPERTIES magnetic_writes = true, ${retention}`);
+    await sql(`ALTER TABLE labs.${table} SET PROPERTIES magnetic_writes = true, ${retention}`);
   }
   const samples = Array.from(
     { length: 900 },
@@ -85,10 +85,10 @@ beforeAll(async () => {
     await write(all.map((series) => ({ ...series, samples: series.samples.filter(isDue) })));
   }
   await sql(
-    'CREATE MATERIALIZED VIEW life.fine WITH (retention = 30d) AS DOWNSAMPLE life.long EVERY 1m',
+    'CREATE MATERIALIZED VIEW labs.fine WITH (retention = 30d) AS DOWNSAMPLE labs.long EVERY 1m',
   );
   await clocked.advance('1d');
-  await sql('CREATE MATERIALIZED VIEW life.coarse AS DOWNSAMPLE life.long EVERY 5m');
+  await sql('CREATE MATERIALIZED VIEW labs.coarse AS DOWNSAMPLE labs.long EVERY 5m');
   await clocked.advance('1s');
 }, 300_000);
 afterAll(() => clocked.server.dispose());
@@ -101,9 +101,9 @@ test('a query takes the coarsest view that gives the exact result', async () => 
   ]) {
     const times = `from_unixtime(${start + 600}), from_unixtime(${start + 1500}), ${step}`;
     const plan = await clocked.explain(
-      `SELECT * FROM promql(life.long, 'rate(steady:total[${window}])', ${times})`,
+      `SELECT * FROM promql(labs.long, 'rate(steady:total[${window}])', ${times})`,
     );
-    expect(/life\.(coarse|fine)/.exec(plan)?.[1] ?? 'long').toBe(table);
+    expect(/labs\.(coarse|fine)/.exec(plan)?.[1] ?? 'long').toBe(table);
   }
   await expectExact([...wholeBins(60), ...wholeBins(300)]);
 });
@@ -139,37 +139,37 @@ test('late and deleted samples count at once, and after the refresh', async () =
   ]);
   const queries = [range('max_over_time(level[5m])', 300), range('increase(hits_total[1m])', 60)];
   await expectExact(queries);
-  for (const table of ['hot', 'long']) await sql(`DELETE FROM life.${table} WHERE pod = 'x'`);
+  for (const table of ['hot', 'long']) await sql(`DELETE FROM labs.${table} WHERE pod = 'x'`);
   await expectExact(queries);
   await clocked.advance('2d');
-  expect(await sql(`SELECT "$max" FROM life.coarse WHERE fresh = 'label' OR pod = 'x'`)).toBe(
+  expect(await sql(`SELECT "$max" FROM labs.coarse WHERE fresh = 'label' OR pod = 'x'`)).toBe(
     '99.0',
   );
   await expectExact(queries);
 });
 
 test.each([
-  ['CREATE MATERIALIZED VIEW life.v AS DOWNSAMPLE life.long EVERY 7m', 'divide a day'],
-  ['CREATE MATERIALIZED VIEW life.v AS DOWNSAMPLE life.long EVERY 2m', 'multiple or a divisor'],
+  ['CREATE MATERIALIZED VIEW labs.v AS DOWNSAMPLE labs.long EVERY 7m', 'divide a day'],
+  ['CREATE MATERIALIZED VIEW labs.v AS DOWNSAMPLE labs.long EVERY 2m', 'multiple or a divisor'],
   [
-    'CREATE MATERIALIZED VIEW life.v AS DOWNSAMPLE life.fine EVERY 1h',
+    'CREATE MATERIALIZED VIEW labs.v AS DOWNSAMPLE labs.fine EVERY 1h',
     'cannot read the downsampled',
   ],
   [
-    'CREATE OR REPLACE MATERIALIZED VIEW life.fine AS DOWNSAMPLE life.long EVERY 1h',
+    'CREATE OR REPLACE MATERIALIZED VIEW labs.fine AS DOWNSAMPLE labs.long EVERY 1h',
     'another query',
   ],
-  ['ALTER TABLE life.long RENAME COLUMN job TO task', 'views depend on it'],
+  ['ALTER TABLE labs.long RENAME COLUMN job TO task', 'views depend on it'],
 ])('%s is refused', async (statement, message) => {
   await expect(sql(statement)).rejects.toThrow(message);
 });
 
 test('the views answer when the samples have expired', async () => {
-  expect(await sql('SHOW CREATE MATERIALIZED VIEW life.fine')).toContain(
-    'AS DOWNSAMPLE life.long EVERY 1m',
+  expect(await sql('SHOW CREATE MATERIALIZED VIEW labs.fine')).toContain(
+    'AS DOWNSAMPLE labs.long EVERY 1m',
   );
   await clocked.advance('15d');
-  expect(await sql('SHOW OBJECTS FROM life.long')).toBe('');
+  expect(await sql('SHOW OBJECTS FROM labs.long')).toBe('');
   await expectExact(wholeBins(60));
   await clocked.advance('20d');
   await expectExact(wholeBins(300));
@@ -192,7 +192,7 @@ test('markers last as long as the views, and are read only with them', async () 
   const raw = await client('long').call('query_range', { ...query, max_source_resolution: 0 });
   expect(matrixOf(raw)).toEqual([]);
   const { dataDir } = clocked.server;
-  await runCommand(['export', '--table', 'life.long', '--to', `${dataDir}/out`, '--data', dataDir]);
+  await runCommand(['export', '--table', 'labs.long', '--to', `${dataDir}/out`, '--data', dataDir]);
   expect(readManifest(`${dataDir}/out/markers`)).toMatchObject({ files: [] });
 });
 
@@ -200,7 +200,7 @@ test('a change of whole series reaches the bins whose samples have expired', asy
   const queries = ['level', 'increase(hits_total[5m])', 'ratio'].map((text) => range(text, 300));
   const onBoth = async (statement: (table: string) => string) => {
     const results = new Map<string, string>();
-    for (const table of ['life.hot', 'life.long']) results.set(table, await sql(statement(table)));
+    for (const table of ['labs.hot', 'labs.long']) results.set(table, await sql(statement(table)));
     await expectExact(queries);
     return results;
   };
@@ -229,22 +229,22 @@ test('a backup has those changes', async () => {
   const query = range('level', 300);
   const expected = matrixOf(await client('long').ask(query));
   expect(expected).not.toEqual([]);
-  expect(matrixOf(await promqlClient(restored, 'life/long').ask(query))).toEqual(expected);
+  expect(matrixOf(await promqlClient(restored, 'labs/long').ask(query))).toEqual(expected);
 });
 
 test.each([
-  'DELETE FROM life.long WHERE measure_value::double > 5',
-  'DELETE FROM life.long WHERE minute(time) = 7',
-  "DELETE FROM life.long WHERE measure_name = 'steady.total'",
-  "UPDATE life.long SET measure_value::double = 0 WHERE job = 'web'",
+  'DELETE FROM labs.long WHERE measure_value::double > 5',
+  'DELETE FROM labs.long WHERE minute(time) = 7',
+  "DELETE FROM labs.long WHERE measure_name = 'steady.total'",
+  "UPDATE labs.long SET measure_value::double = 0 WHERE job = 'web'",
 ])('%s cannot reach them, and the error has a condition that works', async (statement) => {
   const refusal = await sql(statement).catch((error: Error) => error.message);
-  expect(refusal).toContain('life.coarse');
+  expect(refusal).toContain('labs.coarse');
   expect(await sql(`${statement} ${/AND time >= '.*?'/.exec(refusal)![0]}`)).toBe('0');
 });
 
 test('the markers expire when the last view is gone', async () => {
-  for (const view of ['fine', 'coarse']) await sql(`DROP MATERIALIZED VIEW life.${view}`);
+  for (const view of ['fine', 'coarse']) await sql(`DROP MATERIALIZED VIEW labs.${view}`);
   await clocked.advance('30d');
-  expect(await sql('SELECT count(*) FROM life."long$markers"')).toBe('0');
+  expect(await sql('SELECT count(*) FROM labs."long$markers"')).toBe('0');
 });

@@ -15,21 +15,21 @@ afterAll(() => clocked?.server.dispose());
 
 const ago = (hours: number) => new Date(nowMs - hours * 3_600_000).toISOString();
 const undo = (table: string, output: string) =>
-  clocked.rows(`UNDO IMPORT '${/--undo (\w+)/.exec(output)?.[1]}' FROM life.${table}`);
+  clocked.rows(`UNDO IMPORT '${/--undo (\w+)/.exec(output)?.[1]}' FROM labs.${table}`);
 
 async function imported(table: string, lines: readonly string[], ...flags: readonly string[]) {
   const { dataDir } = clocked.server;
   const path = join(dataDir, 'rows.csv');
   writeFileSync(path, ['time,host,site,load', ...lines].join('\n'));
   const files = ['--progress', `${path}.progress`, '--rejected', `${path}.rejected`];
-  const target = ['--data', dataDir, '--table', `life.${table}`, '--create'];
+  const target = ['--data', dataDir, '--table', `labs.${table}`, '--create'];
   return (
     await runCommand(['import', path, '--dimensions', 'host,site', ...target, ...files, ...flags])
   ).stderr;
 }
 
 test('a dry run rejects the lines that the import rejects', async () => {
-  await clocked.rows(`CREATE TABLE life.rules (time timestamp, host varchar, site varchar, load double)
+  await clocked.rows(`CREATE TABLE labs.rules (time timestamp, host varchar, site varchar, load double)
     WITH (retention = 2d, partition_key = 'host')`);
   await imported('rules', [`${ago(1)},a,x,1`, `${ago(2)},a,x,1e21`]);
   const lines = [
@@ -61,7 +61,7 @@ test('a dry run says how many rows depend on the versions of stored ones', async
 test('after an undo, a rejected write names the statement that frees the column', async () => {
   await undo('freed', await imported('freed', [`${ago(1)},a,x,high`]));
   await expect(
-    clocked.rows("INSERT INTO life.freed (time, host, load) VALUES (now(), 'a', 1.5)"),
+    clocked.rows("INSERT INTO labs.freed (time, host, load) VALUES (now(), 'a', 1.5)"),
   ).rejects.toThrow('DROP COLUMN frees the name');
   const record = {
     Dimensions: [{ Name: 'host', Value: 'a' }],
@@ -73,7 +73,7 @@ test('after an undo, a rejected write names the statement that frees the column'
   const error = await clocked.write('freed', [record]).catch((each) => each);
   await clocked.rows(`${/ALTER .*(?= frees the name)/.exec(error.RejectedRecords[0].Reason)}`);
   await clocked.write('freed', [record]);
-  expect(await clocked.rows('SELECT load FROM life.freed')).toEqual([['1.5']]);
+  expect(await clocked.rows('SELECT load FROM labs.freed')).toEqual([['1.5']]);
 });
 
 test('an import after an undo has its own types, also below a row of type names', async () => {
@@ -83,7 +83,7 @@ test('an import after an undo has its own types, also below a row of type names'
     `${ago(1)},a,x,1.5`,
     `${ago(2)},a,x,2.5`,
   ]);
-  expect(await clocked.rows('SELECT sum(load) FROM life.types')).toEqual([['4.0']]);
+  expect(await clocked.rows('SELECT sum(load) FROM labs.types')).toEqual([['4.0']]);
 });
 
 test('an undo is refused once the rows that the import replaced are gone', async () => {
@@ -92,5 +92,5 @@ test('an undo is refused once the rows that the import replaced are gone', async
   expect(output).not.toContain('use --replace');
   for (const by of ['1d', '2d']) await clocked.advance(by);
   await expect(undo('replaced', output)).rejects.toThrow(/no longer kept/);
-  expect(await clocked.rows('SELECT load FROM life.replaced')).toEqual([['2']]);
+  expect(await clocked.rows('SELECT load FROM labs.replaced')).toEqual([['2']]);
 });

@@ -35,7 +35,7 @@ beforeAll(async () => {
 });
 afterAll(() => clocked.server.dispose());
 
-const load = (table: string) => loadTable(clocked.server, `life.${table}`);
+const load = (table: string) => loadTable(clocked.server, `labs.${table}`);
 
 async function createTable(table: string): Promise<void> {
   await clocked.createTable(table, PROPERTIES);
@@ -67,7 +67,7 @@ describe('the metadata location', () => {
     await createTable(table);
     const before = await load(table);
     expect((await load(table))['metadata-location']).toBe(before['metadata-location']);
-    await clocked.rows(sql.replace('$', `life.${table}`));
+    await clocked.rows(sql.replace('$', `labs.${table}`));
     const after = await load(table);
     expect(after['metadata-location']).not.toBe(before['metadata-location']);
     expect([after.metadata.snapshots.length, rowCount(after)]).toEqual([2, rows]);
@@ -89,17 +89,17 @@ describe('the metadata location', () => {
     await createTable('periods');
     const day = new Date((await clocked.now()) - 24 * HOUR_MS).toISOString().slice(0, 10);
     expect(rowCount(await load(`periods~${day}`))).toBe(1);
-    await clocked.rows("DELETE FROM life.periods WHERE host = 'a'");
+    await clocked.rows("DELETE FROM labs.periods WHERE host = 'a'");
     expect(rowCount(await load(`periods~${day}`))).toBe(0);
   });
 
   test('changes when the table is renamed, and comments are part of the metadata', async () => {
     await createTable('before');
     const before = await load('before');
-    await clocked.rows('ALTER TABLE life.before RENAME TO later');
+    await clocked.rows('ALTER TABLE labs.before RENAME TO later');
     expect((await load('later'))['metadata-location']).not.toBe(before['metadata-location']);
-    await clocked.rows("COMMENT ON TABLE life.later IS 'Hall 3.'");
-    await clocked.rows("COMMENT ON COLUMN life.later.host IS 'The machine.'");
+    await clocked.rows("COMMENT ON TABLE labs.later IS 'Hall 3.'");
+    await clocked.rows("COMMENT ON COLUMN labs.later.host IS 'The machine.'");
     const { metadata } = await load('later');
     expect(metadata.properties['comment']).toBe('Hall 3.');
     expect(metadata.schemas.at(-1)?.fields[0]).toMatchObject({ name: 'host', doc: 'The machine.' });
@@ -110,37 +110,37 @@ describe('the metadata location', () => {
     onTestFinished(() => own.server.dispose());
     const rowsAfter = async (sql: string) => {
       await own.rows(sql);
-      return rowCount(await loadTable(own.server, 'life.undone'));
+      return rowCount(await loadTable(own.server, 'labs.undone'));
     };
     await own.createTable('undone', PROPERTIES);
     await own.write('undone', [point('a', await own.now(), 1)]);
     const [[, id] = []] =
-      await own.rows(`INSERT INTO life.undone (time, host, measure_name, measure_value::bigint)
+      await own.rows(`INSERT INTO labs.undone (time, host, measure_name, measure_value::bigint)
       VALUES (ago(1d), 'b', 'load', 1), (ago(1m), 'c', 'load', 2) RETURNING mutation_id`);
-    expect(await rowsAfter("DELETE FROM life.undone WHERE host = 'a'")).toBe(2);
-    expect(await rowsAfter("UNDELETE FROM life.undone WHERE host = 'a'")).toBe(3);
-    expect(await rowsAfter(`UNDO IMPORT '${id}' FROM life.undone`)).toBe(1);
-    await own.rows('DROP TABLE life.undone');
-    expect(await rowsAfter('UNDELETE TABLE life.undone')).toBe(1);
+    expect(await rowsAfter("DELETE FROM labs.undone WHERE host = 'a'")).toBe(2);
+    expect(await rowsAfter("UNDELETE FROM labs.undone WHERE host = 'a'")).toBe(3);
+    expect(await rowsAfter(`UNDO IMPORT '${id}' FROM labs.undone`)).toBe(1);
+    await own.rows('DROP TABLE labs.undone');
+    expect(await rowsAfter('UNDELETE TABLE labs.undone')).toBe(1);
   });
 
   test('changes when a materialized view is refreshed', async () => {
     await createTable('source');
-    await clocked.rows(`CREATE MATERIALIZED VIEW life.hourly AS
-      SELECT bin(time, 1h) AS hour, host, count(*) AS n FROM life.source GROUP BY 1, 2`);
+    await clocked.rows(`CREATE MATERIALIZED VIEW labs.hourly AS
+      SELECT bin(time, 1h) AS hour, host, count(*) AS n FROM labs.source GROUP BY 1, 2`);
     await clocked.advance('11m');
     expect(rowCount(await load('hourly'))).toBe(3);
-    await clocked.rows("DELETE FROM life.source WHERE host = 'a'");
+    await clocked.rows("DELETE FROM labs.source WHERE host = 'a'");
     await clocked.advance('11m');
     expect(rowCount(await load('hourly'))).toBe(2);
   });
 
   test('of a view has the bins that are not stored, in place of their outdated rows', async () => {
     await createTable('busy');
-    await clocked.rows(`CREATE MATERIALIZED VIEW life.hours AS
-      SELECT bin(time, 1h) AS hour, host, count(*) AS n FROM life.busy GROUP BY 1, 2`);
-    await clocked.rows(`CREATE MATERIALIZED VIEW life.days AS
-      SELECT bin(hour, 1d) AS day, host, sum(n) AS n FROM life.hours GROUP BY 1, 2`);
+    await clocked.rows(`CREATE MATERIALIZED VIEW labs.hours AS
+      SELECT bin(time, 1h) AS hour, host, count(*) AS n FROM labs.busy GROUP BY 1, 2`);
+    await clocked.rows(`CREATE MATERIALIZED VIEW labs.days AS
+      SELECT bin(hour, 1d) AS day, host, sum(n) AS n FROM labs.hours GROUP BY 1, 2`);
     await clocked.advance('11m');
     const now = await clocked.now();
     const old = now - 24 * HOUR_MS - 11 * 60_000;
@@ -149,7 +149,7 @@ describe('the metadata location', () => {
     expect(await counts()).toEqual([5, 5]);
     const day = new Date(old).toISOString().slice(0, 10);
     expect(rowCount(await load(`hours~${day}`))).toBe(2);
-    await clocked.rows("DELETE FROM life.busy WHERE host IN ('new', 'a')");
+    await clocked.rows("DELETE FROM labs.busy WHERE host IN ('new', 'a')");
     expect(await counts()).toEqual([3, 3]);
   });
 });
@@ -161,10 +161,10 @@ describe('the credentials for the files of a table', () => {
       .split('\n')
       .filter((line) => line.includes('"trail":"refusal"') && line.includes(`"${accessKeyId}"`))
       .map((line) => JSON.parse(line));
-  const rename = () => clocked.rows('ALTER TABLE life.moved RENAME TO elsewhere');
+  const rename = () => clocked.rows('ALTER TABLE labs.moved RENAME TO elsewhere');
   const drop = () =>
     clocked.server.write.send(
-      new DeleteTableCommand({ DatabaseName: 'life', TableName: 'dropped' }),
+      new DeleteTableCommand({ DatabaseName: 'labs', TableName: 'dropped' }),
     );
 
   test.each<[string, (user: TableUser) => Promise<unknown>, string]>([
@@ -175,8 +175,8 @@ describe('the credentials for the files of a table', () => {
     ['dropped', drop, 'AccessDenied'],
   ])('are denied and logged at once: %s', async (table, revoke, error) => {
     await createTable(table);
-    const user = await createTableUser(clocked.server, `life.${table}`);
-    const loaded = await loadTable({ ...user, url: clocked.server.url }, `life.${table}`);
+    const user = await createTableUser(clocked.server, `labs.${table}`);
+    const loaded = await loadTable({ ...user, url: clocked.server.url }, `labs.${table}`);
     expect(await fileAccess(loaded)).toBe('allowed');
     await revoke(user);
     expect(await fileAccess(loaded)).toBe(error);
@@ -184,12 +184,12 @@ describe('the credentials for the files of a table', () => {
   });
 
   test('are not issued without permission, which is logged', async () => {
-    const user = await createTableUser(clocked.server, 'life.own');
+    const user = await createTableUser(clocked.server, 'labs.own');
     const engine = { ...user, url: clocked.server.url };
     for (const path of ['other', 'other/credentials']) {
-      expect((await callCatalog(engine, `namespaces/life/tables/${path}`)).status).toBe(403);
+      expect((await callCatalog(engine, `namespaces/labs/tables/${path}`)).status).toBe(403);
     }
-    const denial = { resource: 'database/life/table/other', outcome: 'AccessDeniedException' };
+    const denial = { resource: 'database/labs/table/other', outcome: 'AccessDeniedException' };
     await expect
       .poll(() => refusalsOf(user))
       .toMatchObject([

@@ -97,7 +97,7 @@ const ADVICE: Readonly<Record<string, Advice>> = {
 const wordsOf = (text = '') => text.replaceAll("'", '').split(' ').filter(Boolean);
 
 let tables = 0;
-const newTable = () => `life.table_${++tables}`;
+const newTable = () => `labs.table_${++tables}`;
 
 function saved(files: Advice['files']): string {
   const directory = join(clocked.server.dataDir, `files-${++tables}`);
@@ -204,12 +204,12 @@ test('the statement that frees the type of a column', async () => {
 test('the setting that lets a table take old rows', async () => {
   await clocked.createTable('recent', retention(1, 3650));
   const path = saved(`time,v\n${T1},1\n`);
-  expect((await run(path, 'life.recent', [])).stderr).toContain(
+  expect((await run(path, 'labs.recent', [])).stderr).toContain(
     '--magnetic-store-write-properties EnableMagneticStoreWrites=true',
   );
   const MagneticStoreWriteProperties = { EnableMagneticStoreWrites: true };
   await clocked.updateTable('recent', { MagneticStoreWriteProperties });
-  expect((await run(path, 'life.recent', [])).code).toBe(0);
+  expect((await run(path, 'labs.recent', [])).code).toBe(0);
 });
 
 test('every flag that a message of the importer names is followed here', () => {

@@ -21,7 +21,7 @@ async function load(table: string, version: number, rows: readonly (readonly [nu
     .map(([ms, series]) => `${now - ms},${LABELS.map((l) => digest(l + series))},${version}\n`)
     .join('');
   const header = {
-    TargetDatabaseName: 'life',
+    TargetDatabaseName: 'labs',
     TargetTableName: table,
     Columns: ['time', ...LABELS, 'v'],
     DataModel: {
@@ -47,10 +47,10 @@ test('a tile is sealed after many loads have replaced the same wide rows', async
   const rows = Array.from({ length: 16 }, (_, series) => [0, series] as const);
   for (let version = 1; version <= 100; version++) await load('pods', version, rows);
   const [[deleted] = []] = await clocked.rows(
-    `DELETE FROM life.pods WHERE l0 = '${digest('l00')}'`,
+    `DELETE FROM labs.pods WHERE l0 = '${digest('l00')}'`,
   );
   expect(deleted).toBe('1');
-  expect(await clocked.rows('SELECT count(*), min(v) FROM life.pods')).toEqual([['15', '100']]);
+  expect(await clocked.rows('SELECT count(*), min(v) FROM labs.pods')).toEqual([['15', '100']]);
   expect(clocked.server.log()).not.toContain('tile work failed');
 });
 
@@ -61,6 +61,6 @@ test('a generation is sealed although its objects have many values to list', asy
   await clocked.advance('3h');
   expect(clocked.server.log()).not.toContain('tile work failed');
   expect(await clocked.metric('tessera_memory_rows')).toBe(0);
-  const sql = `SELECT count(*) FROM life.wide WHERE l29 = '${digest('l293')}'`;
+  const sql = `SELECT count(*) FROM labs.wide WHERE l29 = '${digest('l293')}'`;
   expect(await clocked.rows(sql)).toEqual([['150']]);
 });

@@ -72,7 +72,7 @@ test("are reported under the table's bucket and prefix", async () => {
   const now = await world.now();
   const late = now - 48 * HOUR;
   const values = async () =>
-    (await world.rows('SELECT measure_value::bigint FROM life.late ORDER BY time')).flat();
+    (await world.rows('SELECT measure_value::bigint FROM labs.late ORDER BY time')).flat();
   await world.write(
     'late',
     [10, 20, 30].map((value, at) => point('a', late + at, value, 5)),
@@ -85,7 +85,7 @@ test("are reported under the table's bucket and prefix", async () => {
   await world.advance('1s');
   const atOnce = await reported(world, []);
   expect(atOnce.keys).toHaveLength(1); // of two requests
-  expect(atOnce.keys[0]).toMatch(/^of\/late\/life\/late\/[^/:]+_[0-9A-F]{32}\.json$/);
+  expect(atOnce.keys[0]).toMatch(/^of\/late\/labs\/late\/[^/:]+_[0-9A-F]{32}\.json$/);
   expect(atOnce.records).toEqual([
     [SAME, '11', late],
     [LOWER(4, 5), '10', late],
@@ -123,7 +123,7 @@ test('are counted if the table has no report location', async () => {
   await world.advance('30m');
   expect(await world.metric('tessera_magnetic_records_rejected_total')).toBe(2);
   expect(existsSync(join(world.server.dataDir, 'buckets', 'lost-rows'))).toBe(false);
-  expect(await world.rows('SELECT measure_value::bigint FROM life.late')).toEqual([['10']]);
+  expect(await world.rows('SELECT measure_value::bigint FROM labs.late')).toEqual([['10']]);
 });
 
 test('are reported to a batch load, including those that lose to sealed rows', async () => {
@@ -139,7 +139,7 @@ test('are reported to a batch load, including those that lose to sealed rows', a
     ProgressReport: { RecordsProcessed: 4, RecordsIngested: 3, RecordIngestionFailures: 1 },
   });
   expect(await world.metric('tessera_memory_rows')).toBe(2);
-  expect(await world.rows('SELECT count(*), sum(measure_value::bigint) FROM life.late')).toEqual([
+  expect(await world.rows('SELECT count(*), sum(measure_value::bigint) FROM labs.late')).toEqual([
     ['52', String((49 * 50) / 2 + 8 + 9)],
   ]);
 });
@@ -151,7 +151,7 @@ async function load({ server, advance }: ClockedServer, lines: readonly string[]
   await writeFile(join(directory, 'late.csv'), `host,time,load\n${lines.join('\n')}\n`);
   const { TaskId } = await server.write.send(
     new CreateBatchLoadTaskCommand({
-      TargetDatabaseName: 'life',
+      TargetDatabaseName: 'labs',
       TargetTableName: 'late',
       DataModelConfiguration: {
         DataModel: {

@@ -61,7 +61,7 @@ async function writeMinutes(table: string, minutes: number): Promise<void> {
   await clocked.write(table, records.flat());
 }
 
-const COUNT = (table: string) => `SELECT count(*), sum(measure_value::bigint) FROM life.${table}`;
+const COUNT = (table: string) => `SELECT count(*), sum(measure_value::bigint) FROM labs.${table}`;
 const totals = (minutes: number) => [[`${minutes * 2}`, `${minutes * (minutes - 1)}`]];
 
 describe('aging rows', () => {
@@ -206,7 +206,7 @@ describe('deletion', () => {
     await clocked.advance('3h');
     const before = await clocked.objects('tiles/');
     await writeMinutes('deleted', 5);
-    const names = { DatabaseName: 'life' };
+    const names = { DatabaseName: 'labs' };
     await clocked.server.write.send(new DeleteTableCommand({ ...names, TableName: 'deleted' }));
     await clocked.advance('1s');
     // Files are deleted shortly after the record that replaces them.
@@ -247,15 +247,15 @@ describe('rows in objects', () => {
       ['y', 'new', 'VARCHAR'],
     ];
     await clocked.write('grown', [await record(wider, values)]);
-    const all = 'SELECT host, site, x, y FROM life.grown ORDER BY time';
+    const all = 'SELECT host, site, x, y FROM labs.grown ORDER BY time';
     const expected = [
       ['a', null, '1', null],
       ['a', 's', '2', 'new'],
     ];
     const filtered = async () => [
       ...(await clocked.rows(all)),
-      ...(await clocked.rows(`SELECT x FROM life.grown WHERE site IS NULL`)),
-      ...(await clocked.rows(`SELECT x FROM life.grown WHERE y = 'new' AND site = 's'`)),
+      ...(await clocked.rows(`SELECT x FROM labs.grown WHERE site IS NULL`)),
+      ...(await clocked.rows(`SELECT x FROM labs.grown WHERE y = 'new' AND site = 's'`)),
     ];
     expect(await filtered()).toEqual([...expected, ['1'], ['2']]);
     await clocked.advance('3h');
@@ -297,7 +297,7 @@ describe('rows in objects', () => {
         ],
       },
     ]);
-    const all = 'SELECT * FROM life.exact ORDER BY measure_name, time';
+    const all = 'SELECT * FROM labs.exact ORDER BY measure_name, time';
     const before = await clocked.rows(all);
     expect(before).toHaveLength(3 + doubles.length + texts.length + 2 + 1);
     expect(before.flat()).toContain('9223372036854775807');
@@ -319,7 +319,7 @@ test('a negative zero keeps its sign in an object, and no other zero gets it', a
     MeasureValueType: 'DOUBLE' as const,
   });
   await clocked.write('zeros', [zero('-0.0', 0), zero('0.0', 1)]);
-  const all = 'SELECT measure_value::double FROM life.zeros ORDER BY time';
+  const all = 'SELECT measure_value::double FROM labs.zeros ORDER BY time';
   expect(await clocked.rows(all)).toEqual([['-0.0'], ['0.0']]);
   await clocked.advance('3h');
   expect(await clocked.rows(all)).toEqual([['-0.0'], ['0.0']]);
@@ -330,7 +330,7 @@ describe('a result that is being read', () => {
     await clocked.createTable('read', retention(1, 1));
     await writeMinutes('read', 50);
     const open = async () => {
-      const sql = 'SELECT host, time, measure_value::bigint FROM life.read ORDER BY 1, 2';
+      const sql = 'SELECT host, time, measure_value::bigint FROM labs.read ORDER BY 1, 2';
       const rows: unknown[] = [];
       let token: string | undefined;
       const next = async () => {
@@ -345,7 +345,7 @@ describe('a result that is being read', () => {
       return { rows, next };
     };
     const expected = await clocked.rows(
-      'SELECT host, time, measure_value::bigint FROM life.read ORDER BY 1, 2',
+      'SELECT host, time, measure_value::bigint FROM labs.read ORDER BY 1, 2',
     );
     const ofHot = await open();
     await clocked.advance('3h');

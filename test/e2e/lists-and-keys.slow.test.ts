@@ -32,31 +32,31 @@ describe('a key column is converted like any other', () => {
     ['german', '20.07.2025 06:00,20.07.2025 18:00', ['--dimensions', 'issued']],
     ['epoch', '1752991200,1753034400', []],
   ])('a timestamp: %s', async (name, times, flags) => {
-    await run(`CREATE TABLE life."${name}" ${FORECAST}`);
-    await imported(`life.${name}`, `issued,valid,kw\n${times},5.5\n`, ...flags);
-    expect(await run(`SELECT hour(issued), hour(valid) FROM life."${name}"`)).toBe('6,18');
+    await run(`CREATE TABLE labs."${name}" ${FORECAST}`);
+    await imported(`labs.${name}`, `issued,valid,kw\n${times},5.5\n`, ...flags);
+    expect(await run(`SELECT hour(issued), hour(valid) FROM labs."${name}"`)).toBe('6,18');
   });
 
   test('every row with a bad timestamp is rejected for that reason', async () => {
-    await run(`CREATE TABLE life.bad ${FORECAST}`);
+    await run(`CREATE TABLE labs.bad ${FORECAST}`);
     const rows = ['soon,2025-07-20', 'soon,2025-07-21', '2025-07-19,2025-07-22'];
-    const { stderr } = await imported('life.bad', `issued,valid,kw\n${rows.join(',1\n')},1\n`);
+    const { stderr } = await imported('labs.bad', `issued,valid,kw\n${rows.join(',1\n')},1\n`);
     expect(stderr.match(/Column issued: 'soon'/g)).toHaveLength(2);
-    expect(await run('SELECT count(*) FROM life.bad')).toBe('1');
+    expect(await run('SELECT count(*) FROM labs.bad')).toBe('1');
   });
 
   test('integers and booleans', async () => {
-    await run('CREATE TABLE life.typed (n bigint, up boolean, v double, PRIMARY KEY (n, up))');
-    await imported('life.typed', 'n;up;v\n1.250;ja;1,5\n-999;nein;2,5\n7;ja;3,5\n');
-    expect(await run('SELECT n, up FROM life.typed ORDER BY 1')).toBe(
+    await run('CREATE TABLE labs.typed (n bigint, up boolean, v double, PRIMARY KEY (n, up))');
+    await imported('labs.typed', 'n;up;v\n1.250;ja;1,5\n-999;nein;2,5\n7;ja;3,5\n');
+    expect(await run('SELECT n, up FROM labs.typed ORDER BY 1')).toBe(
       '-999,false 7,true 1250,true',
     );
   });
 
   test('the timestamps of a list are in the zone of the flag', async () => {
     const flags = ['--key', 'id', '--timezone', '+02:00'];
-    await imported('life.seen', 'id,seen\na,2025-07-20 08:00\n', ...flags);
-    expect(await run('SELECT hour(seen) FROM life.seen')).toBe('6');
+    await imported('labs.seen', 'id,seen\na,2025-07-20 08:00\n', ...flags);
+    expect(await run('SELECT hour(seen) FROM labs.seen')).toBe('6');
   });
 });
 
@@ -104,17 +104,17 @@ describe('a guessed time column', () => {
 });
 
 test.each([
-  'DELETE FROM life.typed',
-  'DELETE FROM life.typed PERMANENTLY',
-  'UPDATE life.typed SET v = 1;',
+  'DELETE FROM labs.typed',
+  'DELETE FROM labs.typed PERMANENTLY',
+  'UPDATE labs.typed SET v = 1;',
 ])('%s says what is missing', async (sql) => {
   await expect(run(sql)).rejects.toThrow('a WHERE clause is required');
 });
 
 test('a view without final bins has no final_before', async () => {
-  await run('CREATE TABLE life.source (time timestamp, host varchar, v double)');
-  await run(`CREATE MATERIALIZED VIEW life.hours AS
-    SELECT bin(time, 1h) AS time, host, sum(v) AS v FROM life.source GROUP BY 1, 2`);
+  await run('CREATE TABLE labs.source (time timestamp, host varchar, v double)');
+  await run(`CREATE MATERIALIZED VIEW labs.hours AS
+    SELECT bin(time, 1h) AS time, host, sum(v) AS v FROM labs.source GROUP BY 1, 2`);
   const isNull = 'SELECT final_before IS NULL FROM system.metadata.materialized_views';
   expect(await run(isNull)).toBe('true');
 });

@@ -14,7 +14,7 @@ import { makeDataDir, runCommand } from '../support/tessera.ts';
 const HOUR_MS = 3_600_000;
 const DAYS = 6;
 const HOSTS = ['a', 'b', 'c', 'd'];
-const TOTALS = 'SELECT count(*), sum(measure_value::bigint) FROM life.old';
+const TOTALS = 'SELECT count(*), sum(measure_value::bigint) FROM labs.old';
 
 let root: string;
 let clocked: ClockedServer;
@@ -93,11 +93,11 @@ test('queries see offloaded tiles, and read only the manifests that they need', 
   await write([['a', await clocked.now(), 1]]);
   const reads = () => clocked.metric('tessera_magnetic_manifests_read_total');
   const before = await reads();
-  expect(await rows('SELECT count(*) FROM life.old WHERE time > ago(1h)')).toEqual([['1']]);
+  expect(await rows('SELECT count(*) FROM labs.old WHERE time > ago(1h)')).toEqual([['1']]);
   expect(await reads()).toBe(before);
   expect(await rows(TOTALS)).toEqual(totals());
   expect(await reads()).toBe(before + 1);
-  const tiles = await clocked.rows('SHOW TILES FROM life.old');
+  const tiles = await clocked.rows('SHOW TILES FROM labs.old');
   expect(tiles[0]?.[0]).toBeNull();
   expect(Number(tiles[0]?.[10])).toBe(DAYS * 24 * HOSTS.length);
 });
@@ -113,17 +113,17 @@ test('a late row replaces an offloaded one, and its tile is offloaded again', as
 
 test('a mutation inlines a manifest only if it changes its rows', async () => {
   const before = await offloaded();
-  await clocked.rows('DELETE FROM life.old WHERE measure_value::bigint < 0');
+  await clocked.rows('DELETE FROM labs.old WHERE measure_value::bigint < 0');
   // More tiles may have been offloaded in the background.
   expect(await offloaded()).toBeGreaterThanOrEqual(before);
   const condition = `host = 'c' AND time < ${at(startMs + 20 * HOUR_MS)}`;
-  await clocked.rows(`DELETE FROM life.old WHERE ${condition}`);
+  await clocked.rows(`DELETE FROM labs.old WHERE ${condition}`);
   await clocked.advance('1m');
   expect(await offloaded()).toBeGreaterThan(0);
   expect(await rows(TOTALS)).toEqual(
     totals((host, timeMs) => host !== 'c' || timeMs >= startMs + 20 * HOUR_MS),
   );
-  await clocked.rows(`UNDELETE FROM life.old WHERE ${condition}`);
+  await clocked.rows(`UNDELETE FROM labs.old WHERE ${condition}`);
   expect(await rows(TOTALS)).toEqual(totals());
 });
 
@@ -138,7 +138,7 @@ test('a permanent delete leaves the value of a dimension in no manifest', async 
   await clocked.write('old', [point(secret, startMs + 50 * HOUR_MS, 1)]);
   await clocked.advance('11m');
   expect((await holders()).some((path) => path.includes('/objects/manifests/'))).toBe(true);
-  await clocked.rows(`DELETE FROM life.old WHERE host = '${secret}' PERMANENTLY`);
+  await clocked.rows(`DELETE FROM labs.old WHERE host = '${secret}' PERMANENTLY`);
   await expect.poll(holders, { timeout: 60_000, interval: 250 }).toEqual([]);
   await clocked.advance('11m');
   expect(await rows(TOTALS)).toEqual(totals());
@@ -146,15 +146,15 @@ test('a permanent delete leaves the value of a dimension in no manifest', async 
 
 test('backups, inspection and Iceberg include offloaded tiles', async () => {
   expect(await offloaded()).toBeGreaterThan(0);
-  const iceberg = await fetch(`${clocked.server.url}/v1/namespaces/life/tables/old`);
+  const iceberg = await fetch(`${clocked.server.url}/v1/namespaces/labs/tables/old`);
   expect(await iceberg.text()).toContain(`"total-records":"${model.size}"`);
   const snapshot = await runCommand(['backup', 'create', `${root}/copy`, '--data', `${root}/data`]);
   expect(snapshot).toMatchObject({ code: 0 });
-  const table = ['--table', 'life.old', '--as', 'life.again', '--data', `${root}/data`];
+  const table = ['--table', 'labs.old', '--as', 'labs.again', '--data', `${root}/data`];
   expect(await runCommand(['backup', 'restore', `${root}/copy`, ...table])).toMatchObject({
     code: 0,
   });
-  expect(await rows(TOTALS.replace('life.old', 'life.again'))).toEqual(totals());
+  expect(await rows(TOTALS.replace('labs.old', 'labs.again'))).toEqual(totals());
   await restart();
   const restore = await runCommand([
     'backup',
@@ -174,7 +174,7 @@ test('backups, inspection and Iceberg include offloaded tiles', async () => {
   const objects = await runCommand(['inspect', 'objects', `${root}/new`, '--verify']);
   expect(objects).toMatchObject({ code: 0, stdout: expect.stringContaining('manifests/') });
   expect(objects.stdout + objects.stderr).not.toContain('orphan');
-  const tiles = await runCommand(['inspect', 'tile', `${root}/new`, '--table', 'life.old']);
+  const tiles = await runCommand(['inspect', 'tile', `${root}/new`, '--table', 'labs.old']);
   expect(tiles.stdout.match(/^tile /gm)?.length).toBeGreaterThan(DAYS);
 });
 
@@ -184,9 +184,9 @@ test('a damaged manifest fails only the statements that need it, until it is res
   const whole = await readFile(path);
   await writeFile(path, Buffer.from(whole).fill(' ', 20, 21));
   await restart();
-  await expect(clocked.rows(TOTALS)).rejects.toThrow('Stored rows of life.old are damaged');
+  await expect(clocked.rows(TOTALS)).rejects.toThrow('Stored rows of labs.old are damaged');
   await expect(write([['a', startMs, 5]], 2)).rejects.toThrow('damaged');
-  expect(await rows('SELECT count(*) FROM life.old WHERE time > ago(1m)')).toEqual([['0']]);
+  expect(await rows('SELECT count(*) FROM labs.old WHERE time > ago(1m)')).toEqual([['0']]);
   expect(await clocked.metric('tessera_magnetic_objects_lost')).toBe(1);
   const inspected = await runCommand(['inspect', 'objects', `${root}/data`]);
   expect(inspected).toMatchObject({ code: 1, stderr: expect.stringContaining('1 damaged') });
@@ -216,7 +216,7 @@ test('a lost manifest expires with its rows, and its table can then be erased fr
   await clocked.advance('30d');
   await clocked.advance('30d');
   await write([['last', await clocked.now(), 1]]);
-  await clocked.rows("DELETE FROM life.old WHERE host = 'last' PERMANENTLY");
+  await clocked.rows("DELETE FROM labs.old WHERE host = 'last' PERMANENTLY");
   await expect.poll(() => clocked.objects('tiles/1/'), { timeout: 60_000 }).toEqual([]);
-  expect(await rows('SELECT count(*) FROM life.old')).toEqual([['0']]);
+  expect(await rows('SELECT count(*) FROM labs.old')).toEqual([['0']]);
 });

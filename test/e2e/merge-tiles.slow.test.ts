@@ -16,10 +16,10 @@ test('small DELETEs leave few tiles, and undo, late rows and retention still wor
   const firstMs = (await clocked.now()) - 1000;
   for (let at = 0; at < DELETES; at++) {
     await clocked.write('loads', [point('kept', firstMs + at, 1), point('gone', firstMs + at, 1)]);
-    expect(await clocked.rows("DELETE FROM life.loads WHERE host = 'gone'")).toEqual([['1']]);
+    expect(await clocked.rows("DELETE FROM labs.loads WHERE host = 'gone'")).toEqual([['1']]);
   }
   const sums = async () => {
-    const sql = 'SELECT host, sum(measure_value::bigint) FROM life.loads GROUP BY 1 ORDER BY 1';
+    const sql = 'SELECT host, sum(measure_value::bigint) FROM labs.loads GROUP BY 1 ORDER BY 1';
     return (await clocked.rows(sql)).join(' ');
   };
   await clocked.advance('1s');
@@ -27,7 +27,7 @@ test('small DELETEs leave few tiles, and undo, late rows and retention still wor
   expect(await sums()).toBe(`kept,${DELETES}`);
 
   await clocked.write('loads', [point('kept', firstMs + 3, 101, 2)]);
-  expect(await clocked.rows("UNDELETE FROM life.loads WHERE host = 'gone'")).toEqual([
+  expect(await clocked.rows("UNDELETE FROM labs.loads WHERE host = 'gone'")).toEqual([
     [`${DELETES}`],
   ]);
   await clocked.advance('13h');

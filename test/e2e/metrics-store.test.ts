@@ -8,7 +8,7 @@ import { attributesOf, postOtlp } from '../support/otlp.ts';
 let clocked: ClockedServer;
 let nowMs: number;
 
-const client = (table: string) => promqlClient(clocked.server, `life/${table}`);
+const client = (table: string) => promqlClient(clocked.server, `labs/${table}`);
 const sql = async (text: string) => (await clocked.rows(text)).join(' ');
 const sample = (
   labels: SentSeries['labels'],
@@ -57,13 +57,13 @@ test('labels without rows free their place', async () => {
   const labelsOf = (at: number) =>
     Object.fromEntries(Array.from({ length: 64 }, (_, label) => [`l${at}_${label}`, 'v']));
   await write(many(32, (at) => ({ __name__: at ? 'bad' : 'good', ...labelsOf(at) })));
-  await sql("DELETE FROM life.wide WHERE measure_name = 'bad'");
+  await sql("DELETE FROM labs.wide WHERE measure_name = 'bad'");
   const added = () =>
     write([sample({ __name__: 'new', fresh: 'v' })]).catch(({ message }) => message);
   expect(await added()).toContain('limit of 2048 dimensions');
   await expect.poll(added, { timeout: 60_000 }).toBeUndefined();
   expect(await ask('wide', 'new')).toBe('{__name__=new,fresh=v} 1');
-  expect(await sql("UNDELETE FROM life.wide WHERE measure_name = 'bad'")).toBe('31');
+  expect(await sql("UNDELETE FROM labs.wide WHERE measure_name = 'bad'")).toBe('31');
 }, 120_000);
 
 test('markers follow a renamed label, also into an erasure', async () => {
@@ -72,20 +72,20 @@ test('markers follow a renamed label, also into an erasure', async () => {
     sample({ __name__: 'up', pod: 'old' }, 1, 9),
     sample({ __name__: 'up', pod: 'new' }),
   ]);
-  await sql('ALTER TABLE life.renamed RENAME COLUMN pod TO unit');
+  await sql('ALTER TABLE labs.renamed RENAME COLUMN pod TO unit');
   await write([
     sample({ __name__: 'up', pod: 'old' }, 'stale'),
     sample({ __name__: 'up', pod: 'new' }, Number.NaN),
   ]);
   // Version 0.5.0 has stored markers under former names.
-  await sql('ALTER TABLE life."renamed$markers" ADD COLUMN pod varchar WITH (dimension = true)');
+  await sql('ALTER TABLE labs."renamed$markers" ADD COLUMN pod varchar WITH (dimension = true)');
   await sql(
-    `INSERT INTO life."renamed$markers" (time, measure_name, pod, "$value") VALUES (ago(9s), 'up', 'old', nan())`,
+    `INSERT INTO labs."renamed$markers" (time, measure_name, pod, "$value") VALUES (ago(9s), 'up', 'old', nan())`,
   );
   expect(await ask('renamed', 'up')).toBe('{__name__=up,unit=new} 1');
   expect(await ask('renamed', 'count_over_time(up[1m])')).toBe('{unit=new} 1 {unit=old} 2');
-  await sql("DELETE FROM life.renamed WHERE unit = 'old' PERMANENTLY");
-  expect(await sql('SELECT unit FROM life."renamed$markers"')).toBe('new');
+  await sql("DELETE FROM labs.renamed WHERE unit = 'old' PERMANENTLY");
+  expect(await sql('SELECT unit FROM labs."renamed$markers"')).toBe('new');
 });
 
 test('the name of an OTLP series does not depend on other senders', async () => {
@@ -115,7 +115,7 @@ test('the name of an OTLP series does not depend on other senders', async () => 
       await postOtlp(
         clocked.server,
         { resourceMetrics: [{ resource, scopeMetrics }] },
-        { 'x-tessera-db': 'life/otlp' },
+        { 'x-tessera-db': 'labs/otlp' },
       );
     }
   }
@@ -132,12 +132,12 @@ test('the name of an OTLP series does not depend on other senders', async () => 
 
 test('selectors read lookup tables, views and other tables', async () => {
   await client('rooms').write(['1', '2'].map((room) => sample({ __name__: 'celsius', room }, 20)));
-  await sql('CREATE TABLE life.limits (room bigint PRIMARY KEY, most double, owner varchar)');
-  await sql("INSERT INTO life.limits VALUES (1, 10, 'a'), (2, 30, 'b'), (3, 5, NULL)");
+  await sql('CREATE TABLE labs.limits (room bigint PRIMARY KEY, most double, owner varchar)');
+  await sql("INSERT INTO labs.limits VALUES (1, 10, 'a'), (2, 30, 'b'), (3, 5, NULL)");
   await sql(
-    'CREATE MATERIALIZED VIEW life.hours AS SELECT bin(time, 1h), room, count(*) AS n FROM life.rooms GROUP BY 1, 2',
+    'CREATE MATERIALIZED VIEW labs.hours AS SELECT bin(time, 1h), room, count(*) AS n FROM labs.rooms GROUP BY 1, 2',
   );
-  await sql('CREATE VIEW life.twice AS SELECT n FROM life.hours');
+  await sql('CREATE VIEW labs.twice AS SELECT n FROM labs.hours');
   expect(
     await ask('rooms', '(celsius > on (room) group_left (owner) most{__table__="limits"}) * 1'),
   ).toBe('{owner=a,room=1} 20');
@@ -157,34 +157,34 @@ test('what separates tenants is honoured or refused, and large results are compr
   expect(await ask('shared', 'count(up)', { extra_label: 'team=7' })).toBe('{} 1');
   const { url, accessKeyId, secretAccessKey } = clocked.server;
   const send = (path: string, tenant: string) =>
-    fetch(`${url}/prometheus/life/shared/api/v1/${path}`, {
+    fetch(`${url}/prometheus/labs/shared/api/v1/${path}`, {
       method: 'POST',
       headers: {
         authorization: `Bearer ${accessKeyId}:${secretAccessKey}`,
         'x-scope-orgid': tenant,
       },
     });
-  const response = await send('query?query=up', 'life');
+  const response = await send('query?query=up', 'labs');
   expect(response.headers.get('content-encoding')).toBe('gzip');
   expect(await response.json()).toHaveProperty('data.result.89');
   for (const path of ['labels', 'write', 'read'])
     expect(await (await send(path, 'other')).text()).toContain('X-Scope-OrgID');
-  expect(await (await send('write?extra_label=a=b', 'life')).text()).toContain('only in PromQL');
+  expect(await (await send('write?extra_label=a=b', 'labs')).text()).toContain('only in PromQL');
   expect((await client('shared').call('status/flags')).errorType).toBe('not_found');
 });
 
 test('limits on series reject only the offender, until its series fall silent', async () => {
   const { write } = client('limited');
   await write([sample({ __name__: 'zero', job: 'good' }, -0), sample({ __name__: 'zero' }, 0)]);
-  await sql('ALTER TABLE life.limited SET PROPERTIES series_per_job = 5, series_per_metric = 3');
-  expect(await sql('SHOW CREATE TABLE life.limited')).toContain('series_per_job = 5');
+  await sql('ALTER TABLE labs.limited SET PROPERTIES series_per_job = 5, series_per_metric = 3');
+  expect(await sql('SHOW CREATE TABLE labs.limited')).toContain('series_per_job = 5');
   const bad = (at: number) => ({ __name__: `user_${at}`, job: 'bad' });
   await expect(write(many(9, bad))).rejects.toThrow(/4 of 9 .* job 'bad' has 5 active series/);
   await expect(write(many(4, (at) => ({ __name__: 'x', id: `${at}` })))).rejects.toThrow(
     "metric 'x' has 3",
   );
   await write([...many(5, bad), sample({ __name__: 'y', job: 'good' })]);
-  expect(await sql('SHOW MEASURES FROM life.limited')).not.toContain('user_8');
+  expect(await sql('SHOW MEASURES FROM labs.limited')).not.toContain('user_8');
   await clocked.advance('1d');
   expect(await ask('limited', '1 / zero')).toBe('{} +Inf {job=good} -Inf');
   expect(await ask('shared', 'count(up{long=~"v+"})')).toBe('{} 90');

@@ -81,7 +81,7 @@ test('a server skips the invalid seal, and moves the rows to their tiles', async
   clocked = await startClockedServer({ dataDir: clocked.server.dataDir });
   expect(clocked.server.log()).toContain('a metadata record does not apply and was skipped');
   const count = (where: string) =>
-    clocked.rows(`SELECT count(*), sum(measure_value::bigint) FROM life.hosts WHERE ${where}`);
+    clocked.rows(`SELECT count(*), sum(measure_value::bigint) FROM labs.hosts WHERE ${where}`);
   const expectAllRows = async () => {
     expect(await count('true')).toEqual([['60', '1770']]);
     expect(await count(`time >= from_milliseconds(${cutMs})`)).toEqual([['30', '1335']]);

@@ -27,7 +27,7 @@ beforeAll(async () => {
 afterAll(() => clocked?.server.dispose());
 beforeEach(async () => {
   name = `table${++tables}`;
-  table = `life.${name}`;
+  table = `labs.${name}`;
   await clocked.createTable(name, {
     ...retention(1, 30),
     MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true },
@@ -109,7 +109,7 @@ describe('UNDO IMPORT', () => {
   async function writeLine(host: string, fields: string): Promise<void> {
     const { url, accessKeyId, secretAccessKey } = clocked.server;
     const headers = { authorization: `Token ${accessKeyId}:${secretAccessKey}` };
-    const target = `${url}/api/v2/write?bucket=life/${name}&precision=ms`;
+    const target = `${url}/api/v2/write?bucket=labs/${name}&precision=ms`;
     const body = `${name},host=${host} ${fields} ${now}`;
     expect((await fetch(target, { method: 'POST', body, headers })).status).toBe(204);
   }

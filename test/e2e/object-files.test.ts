@@ -38,15 +38,15 @@ describe('local copies of objects', () => {
     expect(await clocked.metric('tessera_magnetic_bytes')).toBeGreaterThan(5 * 1024);
 
     const count = (table: string) =>
-      `SELECT count(*), sum(measure_value::bigint) FROM life.${table}`;
+      `SELECT count(*), sum(measure_value::bigint) FROM labs.${table}`;
     for (const table of [...TABLES, ...TABLES]) {
       expect(await clocked.rows(count(table))).toEqual([['60', '1770']]);
     }
     expect(await clocked.metric('tessera_magnetic_objects_fetched_total')).toBeGreaterThan(0);
     const counts = await clocked.rows(TABLES.map(count).join(' UNION ALL '));
     expect(counts).toEqual(TABLES.map(() => ['60', '1770']));
-    const joins = TABLES.slice(1).map((table) => `JOIN life.${table} USING (time)`);
-    const joined = `SELECT count(*) FROM life.one ${joins.join(' ')}`;
+    const joins = TABLES.slice(1).map((table) => `JOIN labs.${table} USING (time)`);
+    const joined = `SELECT count(*) FROM labs.one ${joins.join(' ')}`;
     expect(await clocked.rows(joined)).toEqual([['60']]);
   });
 });

@@ -43,19 +43,19 @@ afterAll(() => clocked.server.dispose());
 const ALL = String(DEVICES * (POINTS + 30));
 
 test.each([
-  [`SELECT count(*), sum(${VALUE}) > 0 FROM life.cars`, [[ALL, 'true']]],
-  [`SELECT sum(n) FROM (SELECT bin(time, 1m), count(*) AS n FROM life.cars GROUP BY 1)`, [[ALL]]],
-  [`SELECT sum(n) FROM (SELECT bin(time, 1h), count(*) AS n FROM life.cars GROUP BY 1)`, [[ALL]]],
-  [`SELECT sum(n) FROM (SELECT hour(time), count(*) AS n FROM life.cars GROUP BY 1)`, [[ALL]]],
-  [`SELECT count(*) FROM life.cars WHERE ${VALUE} % 2 = 0 OR ${VALUE} % 2 = 1`, [[ALL]]],
+  [`SELECT count(*), sum(${VALUE}) > 0 FROM labs.cars`, [[ALL, 'true']]],
+  [`SELECT sum(n) FROM (SELECT bin(time, 1m), count(*) AS n FROM labs.cars GROUP BY 1)`, [[ALL]]],
+  [`SELECT sum(n) FROM (SELECT bin(time, 1h), count(*) AS n FROM labs.cars GROUP BY 1)`, [[ALL]]],
+  [`SELECT sum(n) FROM (SELECT hour(time), count(*) AS n FROM labs.cars GROUP BY 1)`, [[ALL]]],
+  [`SELECT count(*) FROM labs.cars WHERE ${VALUE} % 2 = 0 OR ${VALUE} % 2 = 1`, [[ALL]]],
   [
-    `SELECT approx_percentile(${VALUE}, 0.5) > 100, stddev(${VALUE}) > 1 FROM life.cars`,
+    `SELECT approx_percentile(${VALUE}, 0.5) > 100, stddev(${VALUE}) > 1 FROM labs.cars`,
     [['true', 'true']],
   ],
-  [`SELECT count(*) FROM (SELECT time, ${VALUE} FROM life.cars)`, [[ALL]]],
+  [`SELECT count(*) FROM (SELECT time, ${VALUE} FROM labs.cars)`, [[ALL]]],
   [
-    `SELECT a.n, b.n FROM (SELECT count(*) AS n FROM life.cars) a,
-     (SELECT count(DISTINCT time) > 0 AS n FROM life.cars) b`,
+    `SELECT a.n, b.n FROM (SELECT count(*) AS n FROM labs.cars) a,
+     (SELECT count(DISTINCT time) > 0 AS n FROM labs.cars) b`,
     [[ALL, 'true']],
   ],
 ])('%s is planned once', async (sql, expected) => {
@@ -65,7 +65,7 @@ test.each([
 });
 
 test('a hint runs one query in reference mode, and a metric counts the fast paths of others', async () => {
-  const sql = `SELECT count(*), sum(${VALUE}) FROM life.cars`;
+  const sql = `SELECT count(*), sum(${VALUE}) FROM labs.cars`;
   const kernels = () => clocked.metric('tessera_query_fast_paths_total{path="kernels"}');
   const fast = await clocked.rows(sql);
   const before = await kernels();

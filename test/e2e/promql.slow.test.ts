@@ -340,12 +340,12 @@ describe('with samples', () => {
 
   test('numbers and booleans of any table are metrics', async () => {
     await sql(
-      'CREATE TABLE life.pumps (at timestamp, id integer, rpm bigint, is_on boolean, note varchar, PRIMARY KEY (at, id))',
+      'CREATE TABLE labs.pumps (at timestamp, id integer, rpm bigint, is_on boolean, note varchar, PRIMARY KEY (at, id))',
     );
     await sql(
-      "INSERT INTO life.pumps VALUES (now() - 1m, 1, 900, false, 'a'), (now(), 1, NULL, true, 'b')",
+      "INSERT INTO labs.pumps VALUES (now() - 1m, 1, 900, false, 'a'), (now(), 1, NULL, true, 'b')",
     );
-    expect(await ask('{id="1"}[2m]', 'life/pumps')).toBe(
+    expect(await ask('{id="1"}[2m]', 'labs/pumps')).toBe(
       '{__name__=metrics_is_on,id=1} 0,1 {__name__=metrics_rpm,id=1} 900',
     );
   });
@@ -357,9 +357,9 @@ describe('with samples', () => {
     expect(await sql(codeBlockWith('docs/guides/promql.md', 'JOIN'))).toMatch(/core,1\.0$/);
     const call = (expression: string) => `promql(metrics.prometheus, '${expression}')`;
     await sql(
-      `CREATE VIEW life.latest AS SELECT ":time", value FROM ${call('sum by (time) (http_requests_total)')}`,
+      `CREATE VIEW labs.latest AS SELECT ":time", value FROM ${call('sum by (time) (http_requests_total)')}`,
     );
-    expect(await sql('SELECT * FROM life.latest')).toBe('x,900.0');
+    expect(await sql('SELECT * FROM labs.latest')).toBe('x,900.0');
     expect(await sql(`SELECT "__labels__" FROM ${call('http_requests_total')}`)).toBe(
       '{"time":"x"}',
     );

@@ -36,7 +36,7 @@ test.each(readdirSync(FIXTURES))('%s is restored and continued', async (name) =>
   expect(restored.stdout, restored.stderr).toContain('1 table, 5 rows');
   const [, at = ''] = /time +(\S+)/.exec(restored.stdout) ?? [];
   const copy = await serve('restored');
-  expect(await copy.rows('SELECT sum(measure_value::bigint) FROM life.rows')).toEqual([['15']]);
+  expect(await copy.rows('SELECT sum(measure_value::bigint) FROM labs.rows')).toEqual([['15']]);
   expect(await copy.server.stop()).toBe(0);
 
   const original = await serve('data');

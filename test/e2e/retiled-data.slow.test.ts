@@ -35,50 +35,50 @@ beforeAll(async () => {
 afterAll(() => clocked.server.dispose());
 
 async function totals(of = clocked): Promise<readonly number[]> {
-  const rows = await of.rows('SELECT count(*), sum(measure_value::bigint) FROM life.fleet');
+  const rows = await of.rows('SELECT count(*), sum(measure_value::bigint) FROM labs.fleet');
   return rows.flat().map(Number);
 }
 
-const icebergRows = async () => rowCount(await loadTable(clocked.server, 'life.fleet'));
+const icebergRows = async () => rowCount(await loadTable(clocked.server, 'labs.fleet'));
 
 test('SHOW OBJECTS lists ranges of keys in order, and prunes as a query does', async () => {
-  const objects = await clocked.rows('SHOW OBJECTS FROM life.fleet');
+  const objects = await clocked.rows('SHOW OBJECTS FROM labs.fleet');
   expect(objects.reduce((sum, row) => sum + Number(row[4]), 0)).toBe(ROWS);
   const keys = objects.filter(([tile]) => tile === objects[0]![0]).map((row) => `${row[7]}`);
   expect(keys[0]).toMatch(/^measure_name load, host host-000 to host-\d+$/);
   expect(keys).toEqual(keys.toSorted());
   for (const where of [`HOST = '${hostOf(7)}'`, "host = 'z'", "measure_name = 'load'"]) {
-    const listed = await clocked.rows(`SHOW OBJECTS FROM life.fleet WHERE ${where}`);
+    const listed = await clocked.rows(`SHOW OBJECTS FROM labs.fleet WHERE ${where}`);
     const left = listed.filter((row) => `${row.at(-1)}` === 'false').length;
-    const plan = await clocked.explain(`SELECT * FROM life.fleet WHERE ${where}`);
+    const plan = await clocked.explain(`SELECT * FROM labs.fleet WHERE ${where}`);
     expect(plan).toContain(`; ${left} of ${objects.length} objects`);
   }
-  await expect(clocked.rows("SHOW OBJECTS FROM life.fleet WHERE time = 'a'")).rejects.toThrow(
+  await expect(clocked.rows("SHOW OBJECTS FROM labs.fleet WHERE time = 'a'")).rejects.toThrow(
     'takes a dimension or measure_name',
   );
 });
 
 test('a view is built from them, and follows a DELETE and its undoing, as does Iceberg', async () => {
-  await clocked.rows(`CREATE MATERIALIZED VIEW life.minutes AS
-    SELECT bin(time, 1m), count(*) AS n, sum(measure_value::bigint) AS total FROM life.fleet GROUP BY 1`);
+  await clocked.rows(`CREATE MATERIALIZED VIEW labs.minutes AS
+    SELECT bin(time, 1m), count(*) AS n, sum(measure_value::bigint) AS total FROM labs.fleet GROUP BY 1`);
   const expectEverywhere = async (rows: number, sum: number) => {
     expect(await icebergRows()).toBe(rows);
     for (const by of ['0s', '1h']) {
       await clocked.advance(by);
-      const bins = await clocked.rows('SELECT sum(n), sum(total) FROM life.minutes');
+      const bins = await clocked.rows('SELECT sum(n), sum(total) FROM labs.minutes');
       expect([await totals(), bins.flat().map(Number)]).toEqual(Array(2).fill([rows, sum]));
     }
   };
   await expectEverywhere(ROWS, SUM);
   // One minute of all series is in every object of the window.
   const [[, mutation] = []] = await clocked.rows(
-    `DELETE FROM life.fleet WHERE time = from_milliseconds(${fromMs + MINUTE}) RETURNING mutation_id`,
+    `DELETE FROM labs.fleet WHERE time = from_milliseconds(${fromMs + MINUTE}) RETURNING mutation_id`,
   );
   await expectEverywhere(ROWS - FLEET_HOSTS, SUM - SUM / FLEET_READINGS);
-  await clocked.rows(`UNDELETE FROM life.fleet MUTATION '${mutation}'`);
+  await clocked.rows(`UNDELETE FROM labs.fleet MUTATION '${mutation}'`);
   await expectEverywhere(ROWS, SUM);
   await expectRetiled(clocked, 'fleet');
-  await clocked.rows('DROP MATERIALIZED VIEW life.minutes');
+  await clocked.rows('DROP MATERIALIZED VIEW labs.minutes');
 });
 
 test('a backup restores them with their layout', async () => {
@@ -109,7 +109,7 @@ test('erasure leaves no trace of a host that was the bound of a range of keys', 
   await retile(own, 'fleet');
   const erased = hostOf(0);
   expect(await filesWith(own, erased)).not.toEqual([]);
-  await own.rows(`DELETE FROM life.fleet WHERE host = '${erased}' PERMANENTLY`);
+  await own.rows(`DELETE FROM labs.fleet WHERE host = '${erased}' PERMANENTLY`);
   await own.advance('1h');
   await expect.poll(own.server.log, { timeout: 20_000 }).toContain('in no file any more');
   expect(await filesWith(own, erased)).toEqual([]);
@@ -124,10 +124,10 @@ test('retention hides the old half of each of them, and then removes them', asyn
   const rows = FLEET_HOSTS * half;
   expect(await totals()).toEqual([rows, SUM / 2]);
   expect(await icebergRows()).toBe(rows);
-  const one = `SELECT count(*) FROM life.fleet WHERE host = '${hostOf(111)}'`;
+  const one = `SELECT count(*) FROM labs.fleet WHERE host = '${hostOf(111)}'`;
   expect(Number((await clocked.rows(one))[0]?.[0])).toBe(half);
   await clocked.advance('3d');
-  expect(await clocked.rows('SHOW OBJECTS FROM life.fleet')).toEqual([]);
+  expect(await clocked.rows('SHOW OBJECTS FROM labs.fleet')).toEqual([]);
   expectNoErrorsIn(clocked.server.log());
 });
 

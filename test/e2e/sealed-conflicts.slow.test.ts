@@ -59,7 +59,7 @@ async function write(
     },
     { step: 'build' },
   );
-  const input = { DatabaseName: 'life', TableName: table, Records: records };
+  const input = { DatabaseName: 'labs', TableName: table, Records: records };
   return await client.send(new WriteRecordsCommand(input)).then(
     () => [],
     (error) => {
@@ -82,19 +82,19 @@ test('rows are compared with an object that is too large for the cache', async (
   const between = point('h1', now - 15_000, 1);
   const rejected = await write('large', [at(7), at(8, -1), between, at(299, -1)], { headers });
   expect(rejected).toEqual([expect.stringMatching(/^1 .* exists/), expect.stringMatching(/^3 /)]);
-  await clocked.rows('DELETE FROM life.large WHERE measure_value::bigint = 20');
+  await clocked.rows('DELETE FROM labs.large WHERE measure_value::bigint = 20');
   const others = [at(20, -1), at(23, -1), point('new', now - 15_000, 1)];
   expect(await write('large', others, { headers })).toEqual([expect.stringMatching(/^1 /)]);
   expect(await write('large', [point('other', now - 15_000, 1)], { headers })).toEqual([]);
-  expect(await clocked.rows('SELECT count(*) FROM life.large')).toEqual([['303']]);
+  expect(await clocked.rows('SELECT count(*) FROM labs.large')).toEqual([['303']]);
 });
 
 test('a retry stores deleted rows if its request began after the DELETE, and never drops them silently', async () => {
   await clocked.createTable('again');
   const records = [point('a', await clocked.now(), 1)];
   await clocked.write('again', records);
-  await clocked.rows('DELETE FROM life.again WHERE true');
-  const count = async () => `${await clocked.rows('SELECT count(*) FROM life.again')}`;
+  await clocked.rows('DELETE FROM labs.again WHERE true');
+  const count = async () => `${await clocked.rows('SELECT count(*) FROM labs.again')}`;
   const anonymous = await write('again', records, { headers: { 'retry-attempt': '1' } });
   expect([anonymous, await count()]).toEqual([[expect.stringMatching(/in a new request/)], '0']);
   expect([await write('again', records, { losesFirst: true }), await count()]).toEqual([[], '1']);
@@ -118,7 +118,7 @@ test('records and lines give a point the same fields wherever its earlier writes
     });
     await write(table, records, {});
     const lines = hosts.filter(([, version]) => version === 0);
-    const response = await fetch(`${url}/api/v2/write?bucket=life/${table}&precision=ms`, {
+    const response = await fetch(`${url}/api/v2/write?bucket=labs/${table}&precision=ms`, {
       method: 'POST',
       headers: { authorization: `Token ${accessKeyId}:${secretAccessKey}` },
       body: lines.map(([host]) => `m,host=${host} f${step}=1 ${now}`).join('\n'),
@@ -126,7 +126,7 @@ test('records and lines give a point the same fields wherever its earlier writes
     expect(response.status).toBe(204);
   };
   const rowsOf = (table: string) =>
-    clocked.rows(`SELECT host, f0, f1, f2 FROM life.${table} ORDER BY host`);
+    clocked.rows(`SELECT host, f0, f1, f2 FROM labs.${table} ORDER BY host`);
   for (const table of ['hot', 'cold']) await clocked.createTable(table, LATE);
   for (const step of [0, 1, 2]) await send('hot', step);
   await send('cold', 0);

@@ -7,7 +7,7 @@ import {
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type ClockedServer, point, startClockedServer } from '../support/clocked-server.ts';
 
-const TABLE = { DatabaseName: 'life', TableName: 'loads' };
+const TABLE = { DatabaseName: 'labs', TableName: 'loads' };
 
 let clocked: ClockedServer;
 
@@ -21,10 +21,10 @@ const names = async () => {
   const { Tables = [] } = await clocked.server.write.send(new ListTablesCommand({}));
   return Tables.map(({ TableName }) => TableName);
 };
-const count = () => clocked.rows('SELECT count(*) FROM life.loads');
+const count = () => clocked.rows('SELECT count(*) FROM labs.loads');
 const deleted = () =>
   clocked.rows('SELECT schema_name, table_name, kind FROM system.metadata.deleted_tables');
-const undelete = () => clocked.rows('UNDELETE TABLE life.loads');
+const undelete = () => clocked.rows('UNDELETE TABLE labs.loads');
 
 test('a deleted table is restored with its rows, from memory and from objects', async () => {
   await clocked.createTable('loads');
@@ -38,14 +38,14 @@ test('a deleted table is restored with its rows, from memory and from objects', 
   await clocked.write('loads', recent);
   await drop();
   expect(await names()).toEqual([]);
-  await expect(count()).rejects.toThrow(/Table life.loads does not exist/);
+  await expect(count()).rejects.toThrow(/Table labs.loads does not exist/);
   const late = new WriteRecordsCommand({ ...TABLE, Records: recent.slice(0, 1) });
   await expect(clocked.server.write.send(late)).rejects.toThrow(/does not exist/);
   await clocked.advance('3h');
   await clocked.server.stop();
   clocked = await startClockedServer({ dataDir: clocked.server.dataDir });
   expect(await names()).toEqual([]);
-  expect(await deleted()).toEqual([['life', 'loads', 'table']]);
+  expect(await deleted()).toEqual([['labs', 'loads', 'table']]);
   expect(await undelete()).toEqual([['true']]);
   expect(await deleted()).toEqual([]);
   expect(await count()).toEqual([['300']]);
@@ -66,5 +66,5 @@ test('its name becomes available, and its files are deleted after a day', async 
   expect(await deleted()).toEqual([]);
   expect(await clocked.objects('tiles/')).toEqual([]);
   expect(await clocked.metric('tessera_memory_rows')).toBe(0);
-  await expect(undelete()).rejects.toThrow('There is no deleted table life.loads to bring back.');
+  await expect(undelete()).rejects.toThrow('There is no deleted table labs.loads to bring back.');
 });

@@ -21,7 +21,7 @@ import { makeDataDir, runCommand, startTessera } from '../support/tessera.ts';
 const HOUR_MS = 3_600_000;
 const VALUE = 'measure_value::bigint';
 const HOURLY = `SELECT bin(time, 1h) AS hour, host, sum(${VALUE}) AS total, avg(${VALUE}) AS mean
-  FROM life.raw WHERE host <> 'secret' GROUP BY 1, 2`;
+  FROM labs.raw WHERE host <> 'secret' GROUP BY 1, 2`;
 const VIEWS = ['hourly', 'plain'];
 
 let clocked: ClockedServer;
@@ -58,10 +58,10 @@ beforeAll(async () => {
     ['1', '2', 'secret'].map((host) => point(host, firstMs + (step * HOUR_MS) / 2, step)),
   );
   await clocked.write('raw', records.flat());
-  await clocked.rows(`CREATE MATERIALIZED VIEW life.hourly AS ${HOURLY}`);
-  await clocked.rows(`CREATE MATERIALIZED VIEW life.ratios AS
-    SELECT bin(time, 1h), min(${VALUE}) / 0e0 AS ratio FROM life.raw GROUP BY 1`);
-  await clocked.rows(`CREATE VIEW life.plain AS ${HOURLY}`);
+  await clocked.rows(`CREATE MATERIALIZED VIEW labs.hourly AS ${HOURLY}`);
+  await clocked.rows(`CREATE MATERIALIZED VIEW labs.ratios AS
+    SELECT bin(time, 1h), min(${VALUE}) / 0e0 AS ratio FROM labs.raw GROUP BY 1`);
+  await clocked.rows(`CREATE VIEW labs.plain AS ${HOURLY}`);
   await clocked.advance('11m');
   await clocked.write('raw', [point('1', await clocked.now(), 100)]);
   await mkdir(join(clocked.server.dataDir, 'buckets', 'files'), { recursive: true });
@@ -81,7 +81,7 @@ describe('policies', () => {
   async function allow(...permissions: string[]): Promise<void> {
     const Statement = permissions.map((permission) => {
       const [action, table] = permission.split(' ');
-      const Resource = table ? `arn:aws:timestream:*:*:database/life/table/${table}` : '*';
+      const Resource = table ? `arn:aws:timestream:*:*:database/labs/table/${table}` : '*';
       return { Effect: 'Allow', Action: `timestream:${action}`, Resource };
     });
     const PolicyDocument = JSON.stringify({ Version: '2012-10-17', Statement });
@@ -100,19 +100,19 @@ describe('policies', () => {
 
   test('a materialized view needs Select on itself, and a plain view also on its tables', async () => {
     await allow('Select hourly', 'Select plain');
-    expect(await asUser('SELECT * FROM life.hourly ORDER BY 1, 2')).toEqual(await expected());
+    expect(await asUser('SELECT * FROM labs.hourly ORDER BY 1, 2')).toEqual(await expected());
     // The owner's queries put the plans into the cache.
     for (const name of ['plain', 'raw', 'plain']) {
-      await all(`life.${name}`);
-      const refusal = await refusalOf(`SELECT * FROM life.${name} ORDER BY 1, 2`);
+      await all(`labs.${name}`);
+      const refusal = await refusalOf(`SELECT * FROM labs.${name} ORDER BY 1, 2`);
       expect(refusal).toMatch(/^AccessDenied.*table\/raw/);
     }
-    const explained = await refusalOf('EXPLAIN SELECT * FROM life.hourly');
+    const explained = await refusalOf('EXPLAIN SELECT * FROM labs.hourly');
     expect(explained).toMatch(/^AccessDenied/);
-    const joined = 'SELECT count(*) FROM life.hourly, life.raw';
+    const joined = 'SELECT count(*) FROM labs.hourly, labs.raw';
     expect(await refusalOf(joined)).toMatch(/^AccessDenied/);
     await allow('Select raw', 'Select plain');
-    expect(await asUser('SELECT * FROM life.plain ORDER BY 1, 2')).toEqual(await expected());
+    expect(await asUser('SELECT * FROM labs.plain ORDER BY 1, 2')).toEqual(await expected());
   });
 
   test('a user without permission cannot tell a view from a missing table', async () => {
@@ -127,10 +127,10 @@ describe('policies', () => {
       'DELETE FROM $ WHERE true',
       'INSERT INTO $ VALUES (1)',
       'CREATE VIEW $ AS SELECT 1 AS x',
-      'CREATE MATERIALIZED VIEW life.mine AS SELECT bin(hour, 1d) FROM $ GROUP BY 1',
+      'CREATE MATERIALIZED VIEW labs.mine AS SELECT bin(hour, 1d) FROM $ GROUP BY 1',
     ]) {
       const refusal = async (name: string) =>
-        (await refusalOf(sql.replace('$', `life.${name}`))).replaceAll(name, 'NAME');
+        (await refusalOf(sql.replace('$', `labs.${name}`))).replaceAll(name, 'NAME');
       const missing = await refusal('missing');
       expect.soft(missing, sql).toMatch(/^AccessDenied/);
       for (const view of VIEWS) expect.soft(await refusal(view), sql).toBe(missing);
@@ -142,19 +142,19 @@ describe('policies', () => {
 
   test('a condition on a materialized view never sees the rows that it leaves out', async () => {
     await clocked.write('raw', [point('secret', await clocked.now(), 1)]);
-    await clocked.rows(`CREATE MATERIALIZED VIEW life.large AS
-      SELECT bin(time, 1h) AS hour, host FROM life.raw GROUP BY 1, 2 HAVING max(${VALUE}) > 50`);
+    await clocked.rows(`CREATE MATERIALIZED VIEW labs.large AS
+      SELECT bin(time, 1h) AS hour, host FROM labs.raw GROUP BY 1, 2 HAVING max(${VALUE}) > 50`);
     await allow('Select hourly', 'Select large');
     for (const view of ['hourly', 'large']) {
-      const sql = `SELECT DISTINCT host FROM life.${view} WHERE CAST(host AS bigint) = 1`;
+      const sql = `SELECT DISTINCT host FROM labs.${view} WHERE CAST(host AS bigint) = 1`;
       expect.soft(await refusalOf(sql), view).toBe('[["1"]]');
     }
-    await clocked.rows('DROP MATERIALIZED VIEW life.large');
+    await clocked.rows('DROP MATERIALIZED VIEW labs.large');
   });
 
   test('deleted tables and views are listed only for those who may see them', async () => {
-    await clocked.rows(`CREATE MATERIALIZED VIEW life.gone AS ${HOURLY}`);
-    await clocked.rows('DROP MATERIALIZED VIEW life.gone');
+    await clocked.rows(`CREATE MATERIALIZED VIEW labs.gone AS ${HOURLY}`);
+    await clocked.rows('DROP MATERIALIZED VIEW labs.gone');
     const sql = 'SELECT table_name, kind FROM system.metadata.deleted_tables';
     expect(await clocked.rows(sql)).toContainEqual(['gone', 'materialized view']);
     await allow('SelectValues', 'Select raw');
@@ -165,14 +165,14 @@ describe('policies', () => {
 
   test('creating a view needs Select on its source, and dropping it DeleteTable', async () => {
     for (const kind of ['VIEW', 'MATERIALIZED VIEW']) {
-      const create = `CREATE ${kind} life.mine AS ${HOURLY}`;
+      const create = `CREATE ${kind} labs.mine AS ${HOURLY}`;
       await allow('CreateTable mine', 'Select mine');
       expect(await refusalOf(create)).toMatch(/^AccessDenied.*Select.*table\/raw/);
       await allow('CreateTable mine', 'Select raw');
       await asUser(create);
-      expect(await refusalOf(`DROP ${kind} life.mine`)).toMatch(/^AccessDenied.*DeleteTable/);
+      expect(await refusalOf(`DROP ${kind} labs.mine`)).toMatch(/^AccessDenied.*DeleteTable/);
       await allow('DeleteTable mine');
-      await asUser(`DROP ${kind} life.mine`);
+      await asUser(`DROP ${kind} labs.mine`);
     }
   });
 });
@@ -188,17 +188,17 @@ describe('backups', () => {
     const dataDir = join(folder, 'restored');
     expect(await restore('--into', dataDir)).toMatchObject({ code: 0 });
     const { stdout } = await runCommand(['inspect', 'catalog', dataDir]);
-    expect(stdout).toMatch(/materialized view life\.hourly\n.*\n.*\n +query +SELECT bin/);
-    expect(stdout).toContain('  view life.plain\n');
+    expect(stdout).toMatch(/materialized view labs\.hourly\n.*\n.*\n +query +SELECT bin/);
+    expect(stdout).toContain('  view labs.plain\n');
     for (const part of ['log', 'objects']) {
       expect(await runCommand(['inspect', part, dataDir]), part).toMatchObject({ code: 0 });
     }
     const server = await startTessera({ dataDir, key: clocked.server });
     try {
-      await rowsOf(server.query, "DELETE FROM life.raw WHERE host = '2'");
+      await rowsOf(server.query, "DELETE FROM labs.raw WHERE host = '2'");
       const left = (await expected()).filter(([, host]) => host !== '2');
       for (const view of VIEWS) {
-        expect(await rowsOf(server.query, `SELECT * FROM life.${view} ORDER BY 1, 2`)).toEqual(
+        expect(await rowsOf(server.query, `SELECT * FROM labs.${view} ORDER BY 1, 2`)).toEqual(
           left,
         );
       }
@@ -208,10 +208,10 @@ describe('backups', () => {
   });
 
   test('in a restored database, materialized views are tables of their stored bins', async () => {
-    const { code, stdout, stderr } = await restore('--database', 'life', '--as', 'before');
+    const { code, stdout, stderr } = await restore('--database', 'labs', '--as', 'before');
     expect(code, stderr).toBe(0);
-    expect(stdout).toMatch(/life.hourly was a materialized view.* those from 20.* may be missing/);
-    expect(stdout).toContain('life.plain was a view, which has no rows to restore');
+    expect(stdout).toMatch(/labs.hourly was a materialized view.* those from 20.* may be missing/);
+    expect(stdout).toContain('labs.plain was a view, which has no rows to restore');
     expect((await clocked.rows('SHOW TABLES FROM before')).flat()).toEqual([
       'hourly',
       'ratios',
@@ -230,8 +230,8 @@ describe('backups', () => {
   });
 
   test('a plain view alone is refused', async () => {
-    const { code, stderr } = await restore('--table', 'life.plain', '--as', 'life.again');
-    expect([code, stderr]).toEqual([1, expect.stringContaining('life.plain was a view')]);
+    const { code, stderr } = await restore('--table', 'labs.plain', '--as', 'labs.again');
+    expect([code, stderr]).toEqual([1, expect.stringContaining('labs.plain was a view')]);
   });
 });
 
@@ -239,46 +239,46 @@ describe('reading', () => {
   test('tessera export writes the current rows of a view', async () => {
     const exported = async (view: string, ...flags: string[]) => {
       const to = join(folder, `export-${view}`);
-      const names = ['--database', 'life', '--table', view];
+      const names = ['--database', 'labs', '--table', view];
       const { code, stderr } = await tessera('export', ...names, '--to', to, ...flags);
       return code === 0 ? (await readFile(join(to, '0001.csv'), 'utf8')).trim() : stderr;
     };
     const from = ['--from', new Date(firstMs + HOUR_MS).toISOString()];
     const [header, ...lines] = (await exported('hourly', ...from)).split(/\r?\n/);
     expect([header, lines.length]).toEqual(['hour,host,total,mean', 7]);
-    expect(await exported('plain', ...from)).toContain('life.plain is a view');
+    expect(await exported('plain', ...from)).toContain('labs.plain is a view');
     expect((await exported('plain')).split('\n')).toHaveLength(10);
   });
 
-  test.each(VIEWS)('UNLOAD writes the current rows of life.%s', async (view) => {
-    const sql = `UNLOAD (SELECT * FROM life.${view}) TO 's3://files/${view}' WITH (format = 'CSV')`;
+  test.each(VIEWS)('UNLOAD writes the current rows of labs.%s', async (view) => {
+    const sql = `UNLOAD (SELECT * FROM labs.${view}) TO 's3://files/${view}' WITH (format = 'CSV')`;
     expect((await clocked.rows(sql))[0]?.[0]).toBe('9');
   });
 
   test("the shell completes and checks a view's columns", async () => {
     await clocked.rows(
-      "CREATE VIEW life.lists AS SELECT ARRAY[1] AS list, 1h AS span, 'a' AS text",
+      "CREATE VIEW labs.lists AS SELECT ARRAY[1] AS list, 1h AS span, 'a' AS text",
     );
     const schema = new ShellSchema((sql) => clocked.rows(sql) as Promise<string[][]>);
-    const sql = 'SELECT * FROM life.hourly WHERE to';
+    const sql = 'SELECT * FROM labs.hourly WHERE to';
     const found = await schema.known(() => proposalsAt(sql, sql.length, schema));
     expect(JSON.stringify(found)).toContain('"total"');
-    const valid = "SELECT list[1] + 1, now() - span, text || 'b' FROM life.lists";
+    const valid = "SELECT list[1] + 1, now() - span, text || 'b' FROM labs.lists";
     expect(await schema.known(() => mistakeIn(valid, schema.lookup))).toBeUndefined();
-    await clocked.rows('DROP VIEW life.lists');
+    await clocked.rows('DROP VIEW labs.lists');
   });
 
   test('Prometheus remote read refuses a view', async () => {
     const body = Uint8Array.from(compressed(readRequestOf(0n, 1n, [])));
     const headers = { 'content-encoding': 'snappy', 'content-type': 'application/x-protobuf' };
-    const response = await send('/api/v1/read?db=life/hourly', { method: 'POST', headers, body });
+    const response = await send('/api/v1/read?db=labs/hourly', { method: 'POST', headers, body });
     expect(response).toEqual({ status: 400, text: expect.stringContaining('is a view') });
   });
 
   test('the Iceberg catalog has materialized views, and no plain view', async () => {
-    const { text } = await send('/v1/namespaces/life/tables');
+    const { text } = await send('/v1/namespaces/labs/tables');
     expect([text.includes('hourly'), text.includes('plain')]).toEqual([true, false]);
-    expect(await send('/v1/namespaces/life/tables/plain')).toMatchObject({ status: 404 });
+    expect(await send('/v1/namespaces/labs/tables/plain')).toMatchObject({ status: 404 });
   });
 
   test('a repeated small query, which request threads may run, sees every write', async () => {
@@ -286,7 +286,7 @@ describe('reading', () => {
       await clocked.write('raw', [point('9', firstMs + total, 1)]);
       if (total === 6) await clocked.advance('11m');
       for (const view of VIEWS) {
-        const sql = `SELECT total FROM life.${view} WHERE host = '9' AND hour = from_milliseconds(${firstMs})`;
+        const sql = `SELECT total FROM labs.${view} WHERE host = '9' AND hour = from_milliseconds(${firstMs})`;
         const results = await Promise.all([clocked.rows(sql), clocked.rows(sql)]);
         expect(results.flat(2)).toEqual([`${total}`, `${total}`]);
       }
@@ -298,12 +298,12 @@ describe('writing', () => {
   function schedule(source: string, TableName: string) {
     return new query.CreateScheduledQueryCommand({
       Name: `${source}-${TableName}`,
-      QueryString: `SELECT * FROM life.${source} WHERE hour < @scheduled_runtime`,
+      QueryString: `SELECT * FROM labs.${source} WHERE hour < @scheduled_runtime`,
       ScheduleConfiguration: { ScheduleExpression: 'cron(0 0 1 1 ? 2099)' },
       NotificationConfiguration: { SnsConfiguration: { TopicArn: 'none' } },
       TargetConfiguration: {
         TimestreamConfiguration: {
-          DatabaseName: 'life',
+          DatabaseName: 'labs',
           TableName,
           TimeColumn: 'hour',
           DimensionMappings: [{ Name: 'host', DimensionValueType: 'VARCHAR' }],
@@ -315,7 +315,7 @@ describe('writing', () => {
     });
   }
 
-  test.each(VIEWS)('a scheduled query can read life.%s', async (view) => {
+  test.each(VIEWS)('a scheduled query can read labs.%s', async (view) => {
     const target = `from_${view}`;
     await clocked.createTable(target, retention(24, 30));
     const { Arn } = await clocked.server.query.send(schedule(view, target));
@@ -324,16 +324,16 @@ describe('writing', () => {
     await clocked.advance('1s');
     const totals = (await expected()).map((row) => row.slice(0, 3));
     await expect
-      .poll(() => clocked.rows(`SELECT count(*) FROM life.${target}`))
+      .poll(() => clocked.rows(`SELECT count(*) FROM labs.${target}`))
       .toEqual([[`${totals.length}`]]);
-    expect(await all(`(SELECT time, host, ${VALUE} FROM life.${target})`)).toEqual(totals);
+    expect(await all(`(SELECT time, host, ${VALUE} FROM labs.${target})`)).toEqual(totals);
   });
 
-  test.each(VIEWS)('nothing can write to life.%s', async (view) => {
-    const refusal = `life.${view} is a view`;
+  test.each(VIEWS)('nothing can write to labs.%s', async (view) => {
+    const refusal = `labs.${view} is a view`;
     await expect(clocked.server.query.send(schedule('hourly', view))).rejects.toThrow(refusal);
     const load = new write.CreateBatchLoadTaskCommand({
-      TargetDatabaseName: 'life',
+      TargetDatabaseName: 'labs',
       TargetTableName: view,
       DataSourceConfiguration: {
         DataFormat: 'CSV',
@@ -342,14 +342,14 @@ describe('writing', () => {
       ReportConfiguration: { ReportS3Configuration: { BucketName: 'files' } },
     });
     await expect(clocked.server.write.send(load)).rejects.toThrow(refusal);
-    const line = await send(`/write?db=life/${view}`, {
+    const line = await send(`/write?db=labs/${view}`, {
       method: 'POST',
       body: 'm,host=1 total=1i',
     });
     expect(line).toEqual({ status: 400, text: expect.stringContaining(refusal) });
     const file = join(folder, 'rows.csv');
     await writeFile(file, `time,host,total\n${new Date(firstMs).toISOString()},a,1\n`);
-    const { code, stderr } = await tessera('import', file, '--database', 'life', '--table', view);
+    const { code, stderr } = await tessera('import', file, '--database', 'labs', '--table', view);
     expect([code, stderr]).toEqual([2, expect.stringContaining(refusal)]);
   });
 });
@@ -360,14 +360,14 @@ test('tessera import timestream copies the tables, and names the views', async (
     const { accessKeyId, secretAccessKey, url } = clocked.server;
     const sides = ['--source', url, '--endpoint', target.url, '--work', join(folder, 'work')];
     const { code, stderr } = await runCommand(
-      ['import', 'timestream', ...sides, '--only', 'life.raw,life.hourly'],
+      ['import', 'timestream', ...sides, '--only', 'labs.raw,labs.hourly'],
       { AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey },
     );
     expect([code, stderr]).toEqual([
       0,
-      expect.stringContaining('life.hourly is a view, and is not'),
+      expect.stringContaining('labs.hourly is a view, and is not'),
     ]);
-    expect(await rowsOf(target.query, 'SHOW TABLES FROM life')).toEqual([['raw']]);
+    expect(await rowsOf(target.query, 'SHOW TABLES FROM labs')).toEqual([['raw']]);
   } finally {
     await target.dispose();
   }
@@ -380,14 +380,14 @@ test('a database is given away with its views, unless one connects it with anoth
   };
   await clocked.rows('CREATE SCHEMA other');
   await clocked.rows(`CREATE MATERIALIZED VIEW other.hourly AS ${HOURLY}`);
-  for (const database of ['life', 'other']) {
+  for (const database of ['labs', 'other']) {
     await expect(give(database)).rejects.toThrow('with another database: other.hourly');
   }
   await clocked.rows('DROP MATERIALIZED VIEW other.hourly');
-  await clocked.rows("DELETE FROM life.raw WHERE host = '2'");
-  await give('life');
+  await clocked.rows("DELETE FROM labs.raw WHERE host = '2'");
+  await give('labs');
   await expect(clocked.rows('UNDELETE TABLE other.hourly')).rejects.toThrow('another account');
-  await expect(all('life.hourly')).rejects.toThrow("database 'life' not found");
+  await expect(all('labs.hourly')).rejects.toThrow("database 'labs' not found");
   // A refresh that was running when the owner changed fails, and is retried a second later.
   await expect.poll(() => clocked.metric('tessera_views_stale')).toBe(0);
 });

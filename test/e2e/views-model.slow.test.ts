@@ -66,7 +66,7 @@ class Run {
       }
       for (const by of ['5d', '11m']) await this.#advance(by);
       await this.#check(STEPS);
-      const tiles = await this.#clocked.rows('SHOW TILES FROM life.raw');
+      const tiles = await this.#clocked.rows('SHOW TILES FROM labs.raw');
       expect(tiles.filter((tile) => tile[7] !== '0' || tile[10] !== '0')).toEqual([]);
       expect(await this.#clocked.metric('tessera_views_stale')).toBe(0);
       const log = this.#clocked.server.log().split('\n');
@@ -90,10 +90,10 @@ class Run {
     // The time of day decides how rows fall into bins and tiles, so it is a part of the seed.
     await this.#advance(`${DAY_MS - ((await clocked.now()) % DAY_MS) + this.#startMs}ms`);
     await this.#write(3 * HOUR_MS, 40);
-    await clocked.rows(`CREATE MATERIALIZED VIEW life.short AS
-      SELECT bin(time, 2h) AS start, host, sum(${VALUE}) AS total, count(*) AS n FROM life.raw GROUP BY 1, 2`);
-    await clocked.rows(`CREATE MATERIALIZED VIEW life.long AS
-      SELECT bin(start, 6h) AS start, host, sum(total) AS total, sum(n) AS n FROM life.short GROUP BY 1, 2`);
+    await clocked.rows(`CREATE MATERIALIZED VIEW labs.short AS
+      SELECT bin(time, 2h) AS start, host, sum(${VALUE}) AS total, count(*) AS n FROM labs.raw GROUP BY 1, 2`);
+    await clocked.rows(`CREATE MATERIALIZED VIEW labs.long AS
+      SELECT bin(start, 6h) AS start, host, sum(total) AS total, sum(n) AS n FROM labs.short GROUP BY 1, 2`);
     // Both views begin with the first bin that was complete when they were created.
     await this.#advance('7h');
   }
@@ -145,18 +145,18 @@ class Run {
       ([, row]) => row.host === host && row.timeMs >= fromMs && row.timeMs < untilMs,
     );
     if (this.#random.integer(3) === 0) {
-      await this.#clocked.rows(`UPDATE life.raw SET ${VALUE} = ${VALUE} + 7 ${where}`);
+      await this.#clocked.rows(`UPDATE labs.raw SET ${VALUE} = ${VALUE} + 7 ${where}`);
       for (const [key, row] of matched) this.#rows.set(key, { ...row, value: row.value + 7 });
       return;
     }
     const [[count, id] = []] = await this.#clocked.rows(
-      `DELETE FROM life.raw ${where} RETURNING mutation_id`,
+      `DELETE FROM labs.raw ${where} RETURNING mutation_id`,
     );
     expect(Number(count)).toBe(matched.filter(([, row]) => row.timeMs >= visibleMs).length);
     for (const [key] of matched) this.#rows.delete(key);
     if (matched.length === 0 || this.#random.integer(2) === 0) return;
     await this.#check(0);
-    await this.#clocked.rows(`UNDELETE FROM life.raw MUTATION '${id}'`);
+    await this.#clocked.rows(`UNDELETE FROM labs.raw MUTATION '${id}'`);
     for (const [key, row] of matched) this.#rows.set(key, row);
   }
 
@@ -173,7 +173,7 @@ class Run {
         if (startMs >= fromMs) bins.set(`${startMs},${host}`, [total + value, count + 1]);
       }
       const found = await this.#clocked.rows(
-        `SELECT to_milliseconds(start), host, total, n FROM life.${view} WHERE start >= from_milliseconds(${fromMs})`,
+        `SELECT to_milliseconds(start), host, total, n FROM labs.${view} WHERE start >= from_milliseconds(${fromMs})`,
       );
       expect(found.map(String).sort(), `${view} after step ${step}`).toEqual(
         [...bins].map(String).sort(),

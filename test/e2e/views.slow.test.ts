@@ -17,7 +17,7 @@ let clocked: ClockedServer;
 const at = (ms: number) => `from_milliseconds(${ms})`;
 const refreshedBins = () => clocked.metric('tessera_view_bins_refreshed_total');
 const hourly = (table: string) =>
-  `SELECT bin(time, 1h) AS hour, host, sum(${VALUE}) AS total, count(*) AS n FROM life.${table} GROUP BY hour, 2`;
+  `SELECT bin(time, 1h) AS hour, host, sum(${VALUE}) AS total, count(*) AS n FROM labs.${table} GROUP BY hour, 2`;
 
 /** Writes three hosts every ten minutes, and seals them. Resolves with the first hour. */
 async function history(table: string, hours: number, days = 30): Promise<number> {
@@ -35,11 +35,11 @@ async function history(table: string, hours: number, days = 30): Promise<number>
 async function expectSame(view: string, query: string, order = '1, 2'): Promise<void> {
   const expected = await clocked.rows(`SELECT * FROM (${query}) ORDER BY ${order}`);
   expect(expected.length).toBeGreaterThan(0);
-  expect(await clocked.rows(`SELECT * FROM life.${view} ORDER BY ${order}`)).toEqual(expected);
+  expect(await clocked.rows(`SELECT * FROM labs.${view} ORDER BY ${order}`)).toEqual(expected);
 }
 
 async function storedRows(view: string): Promise<number> {
-  const tiles = await clocked.rows(`SHOW TILES FROM life.${view}`);
+  const tiles = await clocked.rows(`SHOW TILES FROM labs.${view}`);
   return tiles.reduce((sum, row) => sum + Number(row[10]), 0);
 }
 
@@ -55,7 +55,7 @@ describe('a materialized view', () => {
   beforeAll(async () => {
     firstMs = await history('raw', 48);
     await clocked.rows(
-      `CREATE MATERIALIZED VIEW life.hourly COMMENT 'Sums' WITH (retention = 400d) AS ${hourly('raw')}`,
+      `CREATE MATERIALIZED VIEW labs.hourly COMMENT 'Sums' WITH (retention = 400d) AS ${hourly('raw')}`,
     );
   });
 
@@ -71,10 +71,10 @@ describe('a materialized view', () => {
 
   test('reads no row of the source for stored bins', async () => {
     const plan = await clocked.explain(
-      `SELECT * FROM life.hourly WHERE hour < ${at(firstMs + 40 * HOUR_MS)}`,
+      `SELECT * FROM labs.hourly WHERE hour < ${at(firstMs + 40 * HOUR_MS)}`,
     );
-    expect(plan).toContain('"life"."hourly"');
-    expect(plan).not.toContain('"life"."raw"');
+    expect(plan).toContain('"labs"."hourly"');
+    expect(plan).not.toContain('"labs"."raw"');
   });
 
   test('shows late rows immediately, and recomputes only their bins', async () => {
@@ -92,10 +92,10 @@ describe('a materialized view', () => {
   test('follows DELETE, UNDELETE and UPDATE, and recomputes only their bins', async () => {
     const hour = `time >= ${at(firstMs + 7 * HOUR_MS)} AND time < ${at(firstMs + 8 * HOUR_MS)}`;
     for (const sql of [
-      `DELETE FROM life.raw WHERE ${VALUE} BETWEEN 42 AND 47`,
-      `UNDELETE FROM life.raw WHERE host = 'b'`,
-      `UPDATE life.raw SET ${VALUE} = 0 WHERE ${hour}`,
-      `DELETE FROM life.raw WHERE ${hour} PERMANENTLY`,
+      `DELETE FROM labs.raw WHERE ${VALUE} BETWEEN 42 AND 47`,
+      `UNDELETE FROM labs.raw WHERE host = 'b'`,
+      `UPDATE labs.raw SET ${VALUE} = 0 WHERE ${hour}`,
+      `DELETE FROM labs.raw WHERE ${hour} PERMANENTLY`,
     ]) {
       const before = await refreshedBins();
       await clocked.rows(sql);
@@ -104,29 +104,29 @@ describe('a materialized view', () => {
       expect((await refreshedBins()) - before, sql).toBe(1);
       await expectSame('hourly', hourly('raw'));
     }
-    expect(await clocked.rows('SHOW MUTATIONS FROM life.hourly')).toEqual([]);
+    expect(await clocked.rows('SHOW MUTATIONS FROM labs.hourly')).toEqual([]);
   });
 
   test('describes itself', async () => {
-    expect(await clocked.rows('DESCRIBE life.hourly')).toEqual([
+    expect(await clocked.rows('DESCRIBE labs.hourly')).toEqual([
       ['hour', 'timestamp', 'TIMESTAMP'],
       ['host', 'varchar', 'DIMENSION'],
       ['total', 'bigint', 'MULTI'],
       ['n', 'bigint', 'MULTI'],
     ]);
-    expect(await clocked.rows('SHOW MEASURES FROM life.hourly')).toEqual([]);
-    const [[text] = []] = await clocked.rows('SHOW CREATE MATERIALIZED VIEW life.hourly');
+    expect(await clocked.rows('SHOW MEASURES FROM labs.hourly')).toEqual([]);
+    const [[text] = []] = await clocked.rows('SHOW CREATE MATERIALIZED VIEW labs.hourly');
     await clocked.rows(String(text).replace('"hourly"', 'copy'));
-    const [[again] = []] = await clocked.rows('SHOW CREATE MATERIALIZED VIEW life.copy');
+    const [[again] = []] = await clocked.rows('SHOW CREATE MATERIALIZED VIEW labs.copy');
     expect(again).toBe(String(text).replace('"hourly"', '"copy"'));
-    await clocked.rows('DROP MATERIALIZED VIEW life.copy');
+    await clocked.rows('DROP MATERIALIZED VIEW labs.copy');
   });
 
   test('catches up after it was dropped and restored', async () => {
-    await clocked.rows('DROP MATERIALIZED VIEW life.hourly');
-    await clocked.rows("DELETE FROM life.raw WHERE host = 'c'");
+    await clocked.rows('DROP MATERIALIZED VIEW labs.hourly');
+    await clocked.rows("DELETE FROM labs.raw WHERE host = 'c'");
     await clocked.advance('1s');
-    await clocked.rows('UNDELETE TABLE life.hourly');
+    await clocked.rows('UNDELETE TABLE labs.hourly');
     await expectSame('hourly', hourly('raw'));
     await clocked.advance('1s');
     await expectSame('hourly', hourly('raw'));
@@ -135,20 +135,20 @@ describe('a materialized view', () => {
   test('cannot be broken by a write, or by a change of its source', async () => {
     const record = point('a', await clocked.now(), 1);
     await expect(clocked.write('hourly', [record])).rejects.toThrow('is a view');
-    const remove = new DeleteTableCommand({ DatabaseName: 'life', TableName: 'raw' });
-    await expect(clocked.server.write.send(remove)).rejects.toThrow('depend on it: life.hourly');
+    const remove = new DeleteTableCommand({ DatabaseName: 'labs', TableName: 'raw' });
+    await expect(clocked.server.write.send(remove)).rejects.toThrow('depend on it: labs.hourly');
     for (const [sql, message] of [
-      ['ALTER TABLE life.raw RENAME TO other', 'depend on it'],
-      ['ALTER TABLE life.raw RENAME COLUMN host TO machine', 'depend on it'],
-      ['ALTER TABLE life.hourly DROP COLUMN n', 'defined by its query'],
-      ["DELETE FROM life.hourly WHERE host = 'a'", 'follows its source'],
-      ["UNDO IMPORT 'X' FROM life.hourly", 'is a view'],
-      ['INSERT INTO life.hourly SELECT * FROM life.hourly', 'needs a table'],
-      ['ALTER TABLE life.hourly ADD COLUMN x double', 'needs a table'],
-      ['DROP VIEW life.hourly', 'is a materialized view, not a view'],
-      ['DROP MATERIALIZED VIEW life.raw', 'is a table'],
+      ['ALTER TABLE labs.raw RENAME TO other', 'depend on it'],
+      ['ALTER TABLE labs.raw RENAME COLUMN host TO machine', 'depend on it'],
+      ['ALTER TABLE labs.hourly DROP COLUMN n', 'defined by its query'],
+      ["DELETE FROM labs.hourly WHERE host = 'a'", 'follows its source'],
+      ["UNDO IMPORT 'X' FROM labs.hourly", 'is a view'],
+      ['INSERT INTO labs.hourly SELECT * FROM labs.hourly', 'needs a table'],
+      ['ALTER TABLE labs.hourly ADD COLUMN x double', 'needs a table'],
+      ['DROP VIEW labs.hourly', 'is a materialized view, not a view'],
+      ['DROP MATERIALIZED VIEW labs.raw', 'is a table'],
       [
-        `CREATE OR REPLACE MATERIALIZED VIEW life.hourly AS ${hourly('raw')} HAVING true`,
+        `CREATE OR REPLACE MATERIALIZED VIEW labs.hourly AS ${hourly('raw')} HAVING true`,
         'Drop it first',
       ],
     ] as const) {
@@ -158,7 +158,7 @@ describe('a materialized view', () => {
 
   test('ignores a later column that would change the meaning of its query', async () => {
     await clocked.rows(
-      `CREATE MATERIALIZED VIEW life.hosts AS ${hourly('raw').replace('host', 'HOST')}`,
+      `CREATE MATERIALIZED VIEW labs.hosts AS ${hourly('raw').replace('host', 'HOST')}`,
     );
     const Dimensions = [
       { Name: 'host', Value: 'a' },
@@ -169,40 +169,40 @@ describe('a materialized view', () => {
   });
 
   test.each([
-    ['SELECT host, count(*) AS n FROM life.raw GROUP BY 1', 'must GROUP BY bin(time, width)'],
+    ['SELECT host, count(*) AS n FROM labs.raw GROUP BY 1', 'must GROUP BY bin(time, width)'],
     [
-      'SELECT bin(time, 1h), count(*) AS n FROM life.raw GROUP BY 1, host',
+      'SELECT bin(time, 1h), count(*) AS n FROM labs.raw GROUP BY 1, host',
       'select all of its grouping keys',
     ],
     [
-      'SELECT bin(time, 1h), count(*) FROM life.raw GROUP BY 1',
+      'SELECT bin(time, 1h), count(*) FROM labs.raw GROUP BY 1',
       'Column 2 of the view needs a name',
     ],
-    ['SELECT bin(time, 1ms), count(*) AS n FROM life.raw GROUP BY 1', 'from one second'],
+    ['SELECT bin(time, 1ms), count(*) AS n FROM labs.raw GROUP BY 1', 'from one second'],
     [
-      'SELECT bin(time, 1h), count(*) AS n FROM life.raw WHERE time > ago(1d) GROUP BY 1',
+      'SELECT bin(time, 1h), count(*) AS n FROM labs.raw WHERE time > ago(1d) GROUP BY 1',
       'cannot call ago()',
     ],
-    ['SELECT bin(time, 1h), count(*) AS n FROM life.raw GROUP BY 1 LIMIT 5', 'ORDER BY or LIMIT'],
+    ['SELECT bin(time, 1h), count(*) AS n FROM labs.raw GROUP BY 1 LIMIT 5', 'ORDER BY or LIMIT'],
     [
-      'SELECT bin(time, 1h), lag(count(*)) OVER () AS n FROM life.raw GROUP BY 1',
+      'SELECT bin(time, 1h), lag(count(*)) OVER () AS n FROM labs.raw GROUP BY 1',
       'window functions',
     ],
     [
-      'SELECT bin(time, 1h), array_agg(host) AS all_hosts FROM life.raw GROUP BY 1',
+      'SELECT bin(time, 1h), array_agg(host) AS all_hosts FROM labs.raw GROUP BY 1',
       'of type array',
     ],
-    ["SELECT bin(time, 1d, 'Asia/Nowhere') AS t FROM life.raw GROUP BY 1", 'constant arguments'],
-    ['SELECT bin(time, 13month) AS t FROM life.raw GROUP BY 1', '366 days'],
-    ['SELECT bin(time, 1h) AS t, count(*) AS n FROM life.raw GROUP BY t FILL (0)', 'fill gaps'],
-    ['SELECT bin(time, 1h), (SELECT 1) AS n FROM life.raw GROUP BY 1', 'sub-query'],
+    ["SELECT bin(time, 1d, 'Asia/Nowhere') AS t FROM labs.raw GROUP BY 1", 'constant arguments'],
+    ['SELECT bin(time, 13month) AS t FROM labs.raw GROUP BY 1', '366 days'],
+    ['SELECT bin(time, 1h) AS t, count(*) AS n FROM labs.raw GROUP BY t FILL (0)', 'fill gaps'],
+    ['SELECT bin(time, 1h), (SELECT 1) AS n FROM labs.raw GROUP BY 1', 'sub-query'],
     [
-      'SELECT bin(time, 1h), host FROM life.raw GROUP BY bin(time, 1h), ROLLUP(host)',
+      'SELECT bin(time, 1h), host FROM labs.raw GROUP BY bin(time, 1h), ROLLUP(host)',
       'grouping sets',
     ],
-    ['SELECT bin(time, 1h) FROM (SELECT * FROM life.raw) GROUP BY 1', 'one SELECT from one table'],
+    ['SELECT bin(time, 1h) FROM (SELECT * FROM labs.raw) GROUP BY 1', 'one SELECT from one table'],
   ])('is refused for %s', async (query, message) => {
-    await expect(clocked.rows(`CREATE MATERIALIZED VIEW life.wrong AS ${query}`)).rejects.toThrow(
+    await expect(clocked.rows(`CREATE MATERIALIZED VIEW labs.wrong AS ${query}`)).rejects.toThrow(
       message,
     );
   });
@@ -215,42 +215,42 @@ test('a materialized view stores every kind of value unchanged', async () => {
       sum(${VALUE} - 2e0) / 0e0 AS ratio, avg(${VALUE}) AS mean, max(time) AS last,
       length(min(host)) AS chars, CAST(count(*) AS integer) AS n, bool_and(${VALUE} > 8) AS every,
       if(min(${VALUE}) > 5, min(host), '') AS text, CAST(NULL AS double) AS nothing
-    FROM life.kinds k WHERE k.host <> 'x' GROUP BY 1, 2, 3, 4, 5, 6 HAVING count(*) > 0`;
+    FROM labs.kinds k WHERE k.host <> 'x' GROUP BY 1, 2, 3, 4, 5, 6 HAVING count(*) > 0`;
   const empty =
-    'SELECT bin(time, 1h), host, CAST(NULL AS bigint) AS nothing FROM life.kinds GROUP BY 1, 2';
-  const keys = 'SELECT bin(time, 1h), host FROM life.kinds GROUP BY 1, 2';
+    'SELECT bin(time, 1h), host, CAST(NULL AS bigint) AS nothing FROM labs.kinds GROUP BY 1, 2';
+  const keys = 'SELECT bin(time, 1h), host FROM labs.kinds GROUP BY 1, 2';
   const views = Object.entries({ all_kinds: query, nulls: empty, keys });
   for (const [name, sql] of views)
-    await clocked.rows(`CREATE MATERIALIZED VIEW life.${name} AS ${sql}`);
+    await clocked.rows(`CREATE MATERIALIZED VIEW labs.${name} AS ${sql}`);
   await clocked.advance('11m');
   for (const [name, sql] of views) {
     expect(await storedRows(name)).toBeGreaterThan(0);
     await expectSame(name, sql, name === 'all_kinds' ? '1, 3, 4, 5, 6' : '1, 2');
   }
-  const ratios = await clocked.rows('SELECT DISTINCT ratio FROM life.all_kinds');
+  const ratios = await clocked.rows('SELECT DISTINCT ratio FROM labs.all_kinds');
   expect(ratios.flat().sort()).toEqual(['-Infinity', 'Infinity', 'NaN']);
 });
 
 test('a bin that cannot be stored stays right, and keeps its source rows from expiring', async () => {
   await history('long', 2, 1);
   const query =
-    "SELECT bin(time, 1h), rpad('', 3000, 'x') || min(host) AS text FROM life.long GROUP BY 1";
-  await clocked.rows(`CREATE MATERIALIZED VIEW life.too_long AS ${query}`);
+    "SELECT bin(time, 1h), rpad('', 3000, 'x') || min(host) AS text FROM labs.long GROUP BY 1";
+  await clocked.rows(`CREATE MATERIALIZED VIEW labs.too_long AS ${query}`);
   const expected = await clocked.rows(`${query} ORDER BY 1`);
   await clocked.advance('4d');
   expect(await clocked.metric('tessera_view_refresh_failures_total')).toBeGreaterThan(0);
   expect(clocked.server.log()).toContain('a string of more than 2048 bytes');
-  expect(await clocked.rows('SELECT * FROM life.too_long ORDER BY 1')).toEqual(expected);
-  await clocked.rows('DROP MATERIALIZED VIEW life.too_long');
+  expect(await clocked.rows('SELECT * FROM labs.too_long ORDER BY 1')).toEqual(expected);
+  await clocked.rows('DROP MATERIALIZED VIEW labs.too_long');
   for (const by of ['25h', '1s']) await clocked.advance(by);
   expect(await storedRows('long')).toBe(0);
 });
 
 test('a materialized view has a retention of its own, for stored and live bins alike', async () => {
   await history('week', 70);
-  await clocked.rows(`CREATE MATERIALIZED VIEW life.recent AS ${hourly('week')}`);
+  await clocked.rows(`CREATE MATERIALIZED VIEW labs.recent AS ${hourly('week')}`);
   await clocked.rows(
-    'ALTER MATERIALIZED VIEW life.recent SET PROPERTIES memory_retention = 1h, magnetic_retention = 1d',
+    'ALTER MATERIALIZED VIEW labs.recent SET PROPERTIES memory_retention = 1h, magnetic_retention = 1d',
   );
   for (const _ of ['live', 'stored']) {
     await expectSame('recent', `SELECT * FROM (${hourly('week')}) WHERE hour >= ago(25h)`);
@@ -260,20 +260,20 @@ test('a materialized view has a retention of its own, for stored and live bins a
 
 test('a materialized view outlives its source rows, whose bins can then be changed', async () => {
   await history('short', 10, 1);
-  await clocked.rows(`CREATE MATERIALIZED VIEW life.kept AS ${hourly('short')}`);
+  await clocked.rows(`CREATE MATERIALIZED VIEW labs.kept AS ${hourly('short')}`);
   const expected = await clocked.rows(`${hourly('short')} ORDER BY 1, 2`);
   for (const by of ['20h', '3d']) {
     await clocked.advance(by);
-    expect(await clocked.rows('SELECT * FROM life.kept ORDER BY 1, 2')).toEqual(expected);
+    expect(await clocked.rows('SELECT * FROM labs.kept ORDER BY 1, 2')).toEqual(expected);
   }
   expect(await storedRows('short')).toBe(0);
   const [[finalBefore] = []] = await clocked.rows(
     "SELECT final_before FROM system.metadata.materialized_views WHERE name = 'kept'",
   );
-  const erase = `DELETE FROM life.kept WHERE host = 'a' AND time < '${finalBefore}' PERMANENTLY`;
+  const erase = `DELETE FROM labs.kept WHERE host = 'a' AND time < '${finalBefore}' PERMANENTLY`;
   expect(await clocked.rows(erase)).toEqual([['10']]);
   const others = expected.filter(([, host]) => host !== 'a');
-  expect(await clocked.rows('SELECT * FROM life.kept ORDER BY 1, 2')).toEqual(others);
+  expect(await clocked.rows('SELECT * FROM labs.kept ORDER BY 1, 2')).toEqual(others);
 });
 
 describe('a plain view', () => {
@@ -287,7 +287,7 @@ describe('a plain view', () => {
 
   test('stands for its query, and keeps its columns', async () => {
     await clocked.rows(
-      "CREATE VIEW life.only_a AS SELECT * FROM life.base WHERE host = 'a' -- why",
+      "CREATE VIEW labs.only_a AS SELECT * FROM labs.base WHERE host = 'a' -- why",
     );
     const extra: _Record = {
       ...point('a', await clocked.now(), 3),
@@ -297,7 +297,7 @@ describe('a plain view', () => {
       ],
     };
     await clocked.write('base', [extra]);
-    const rows = await clocked.rows('SELECT * FROM life.only_a v ORDER BY v.measure_value::bigint');
+    const rows = await clocked.rows('SELECT * FROM labs.only_a v ORDER BY v.measure_value::bigint');
     expect(rows.map((row) => [row.length, row[3]])).toEqual([
       [4, '1'],
       [4, '3'],
@@ -307,41 +307,41 @@ describe('a plain view', () => {
   });
 
   test('can be replaced, renamed and dropped', async () => {
-    await clocked.rows('CREATE VIEW life.old AS SELECT 1 AS x');
-    await expect(clocked.rows('CREATE VIEW life.old AS SELECT 2 AS x')).rejects.toThrow(
+    await clocked.rows('CREATE VIEW labs.old AS SELECT 1 AS x');
+    await expect(clocked.rows('CREATE VIEW labs.old AS SELECT 2 AS x')).rejects.toThrow(
       'already exists',
     );
-    await clocked.rows('CREATE OR REPLACE VIEW life.old SECURITY DEFINER AS SELECT 2 AS y');
-    await clocked.rows('ALTER VIEW life.old RENAME TO new');
-    expect(await clocked.rows('SELECT y FROM life.new')).toEqual([['2']]);
-    for (const _ of [1, 2]) await clocked.rows('DROP VIEW IF EXISTS life.new');
-    await expect(clocked.rows('SELECT * FROM life.new')).rejects.toThrow('does not exist');
+    await clocked.rows('CREATE OR REPLACE VIEW labs.old SECURITY DEFINER AS SELECT 2 AS y');
+    await clocked.rows('ALTER VIEW labs.old RENAME TO new');
+    expect(await clocked.rows('SELECT y FROM labs.new')).toEqual([['2']]);
+    for (const _ of [1, 2]) await clocked.rows('DROP VIEW IF EXISTS labs.new');
+    await expect(clocked.rows('SELECT * FROM labs.new')).rejects.toThrow('does not exist');
   });
 
   test('does not get the cached plan of a table that had its name', async () => {
     await clocked.createTable('reused');
     for (const _ of [1, 2])
-      expect(await clocked.rows('SELECT count(*) FROM life.reused')).toEqual([['0']]);
+      expect(await clocked.rows('SELECT count(*) FROM labs.reused')).toEqual([['0']]);
     await clocked.server.write.send(
-      new DeleteTableCommand({ DatabaseName: 'life', TableName: 'reused' }),
+      new DeleteTableCommand({ DatabaseName: 'labs', TableName: 'reused' }),
     );
-    await clocked.rows('CREATE VIEW life.reused AS SELECT 1 AS x');
-    expect(await clocked.rows('SELECT count(*) FROM life.reused')).toEqual([['1']]);
+    await clocked.rows('CREATE VIEW labs.reused AS SELECT 1 AS x');
+    expect(await clocked.rows('SELECT count(*) FROM labs.reused')).toEqual([['1']]);
   });
 
   test('names itself when its query fails', async () => {
-    await clocked.rows('CREATE VIEW life.first AS SELECT 1 AS x');
-    await clocked.rows('CREATE VIEW life.second AS SELECT x FROM life.first');
+    await clocked.rows('CREATE VIEW labs.first AS SELECT 1 AS x');
+    await clocked.rows('CREATE VIEW labs.second AS SELECT x FROM labs.first');
     await expect(
-      clocked.rows('CREATE OR REPLACE VIEW life.first AS TABLE life.second'),
+      clocked.rows('CREATE OR REPLACE VIEW labs.first AS TABLE labs.second'),
     ).rejects.toThrow('cannot read itself');
-    await clocked.rows('DROP VIEW life.first');
-    await expect(clocked.rows('SELECT * FROM life.second')).rejects.toThrow(
-      'line 1:15: The query of view life.second failed: Table life.first does not exist',
+    await clocked.rows('DROP VIEW labs.first');
+    await expect(clocked.rows('SELECT * FROM labs.second')).rejects.toThrow(
+      'line 1:15: The query of view labs.second failed: Table labs.first does not exist',
     );
-    await clocked.rows('ALTER VIEW life.second RENAME TO first');
-    await expect(clocked.rows('SELECT * FROM life.first')).rejects.toThrow('read one another');
-    await expect(clocked.rows('DELETE FROM life.first WHERE true')).rejects.toThrow('is a view');
+    await clocked.rows('ALTER VIEW labs.second RENAME TO first');
+    await expect(clocked.rows('SELECT * FROM labs.first')).rejects.toThrow('read one another');
+    await expect(clocked.rows('DELETE FROM labs.first WHERE true')).rejects.toThrow('is a view');
   });
 });
 
@@ -350,7 +350,7 @@ test('resetting a test server deletes views before their sources', async () => {
   try {
     await other.createTable('raw');
     await other.write('raw', [point('a', await other.now(), 1)]);
-    await other.rows(`CREATE MATERIALIZED VIEW life.sums AS ${hourly('raw')}`);
+    await other.rows(`CREATE MATERIALIZED VIEW labs.sums AS ${hourly('raw')}`);
     expect((await fetch(`${other.server.url}/reset`, { method: 'POST' })).status).toBe(200);
     expect(await other.rows('SHOW DATABASES')).toEqual([]);
   } finally {

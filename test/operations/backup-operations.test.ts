@@ -181,13 +181,13 @@ test('only the operator sees the target, and a table is restored within its acco
     AWS_ACCESS_KEY_ID: tenant.accessKeyId,
     AWS_SECRET_ACCESS_KEY: tenant.secretAccessKey,
   };
-  const table = ['--table', 'life.rows', '--as', 'life.copy', '--account', tenant.accountId];
+  const table = ['--table', 'labs.rows', '--as', 'labs.copy', '--account', tenant.accountId];
   const restored = await runCommand(
     ['backup', 'restore', target, ...table, '--endpoint', url],
     key,
   );
   expect(restored.code, restored.stderr).toBe(0);
-  expect(await ofTenant.rows('SELECT host FROM life.copy')).toEqual([['tenant']]);
+  expect(await ofTenant.rows('SELECT host FROM labs.copy')).toEqual([['tenant']]);
 });
 
 test.each([

@@ -107,7 +107,7 @@ class Story {
   }
 
   async #delete(table: string): Promise<void> {
-    const names = { DatabaseName: 'life', TableName: table };
+    const names = { DatabaseName: 'labs', TableName: table };
     await this.#clocked.server.write.send(new DeleteTableCommand(names));
     this.#model = new Map([...this.#model].filter(([name]) => name !== table));
     this.#deleted = new Map([...this.#deleted].filter(([name]) => name !== table));
@@ -123,7 +123,7 @@ class Story {
     const kind = random.integer(3);
     if (kind === 0) {
       await this.#clocked.rows(
-        `DELETE FROM life.${table} ${where} AND measure_value::bigint % 3 > 0`,
+        `DELETE FROM labs.${table} ${where} AND measure_value::bigint % 3 > 0`,
       );
       for (const [key, value] of [...rows].filter(isMeant)) {
         if (Number(value) % 3 === 0) continue;
@@ -131,7 +131,7 @@ class Story {
         deleted.set(key, value);
       }
     } else if (kind === 1) {
-      await this.#clocked.rows(`UNDELETE FROM life.${table} ${where}`);
+      await this.#clocked.rows(`UNDELETE FROM labs.${table} ${where}`);
       for (const [key, value] of [...deleted].filter(isMeant)) {
         // A row that has been written since stays.
         if (!rows.has(key)) rows.set(key, value);
@@ -139,7 +139,7 @@ class Story {
       }
     } else {
       const value = 'measure_value::bigint';
-      await this.#clocked.rows(`UPDATE life.${table} SET ${value} = ${value} + 1 ${where}`);
+      await this.#clocked.rows(`UPDATE labs.${table} SET ${value} = ${value} + 1 ${where}`);
       for (const [key, old] of [...rows].filter(isMeant)) rows.set(key, `${Number(old) + 1}`);
     }
     this.#set(table, rows);
@@ -208,9 +208,9 @@ class Story {
 }
 
 async function modelOf({ rows }: ClockedServer): Promise<Model> {
-  const tables = (await rows('SHOW TABLES FROM life')).map(([name]) => String(name));
+  const tables = (await rows('SHOW TABLES FROM labs')).map(([name]) => String(name));
   const found = tables.map(async (table) => {
-    const sql = `SELECT host, to_milliseconds(time), measure_value::bigint FROM life.${table}`;
+    const sql = `SELECT host, to_milliseconds(time), measure_value::bigint FROM labs.${table}`;
     const values = await rows(sql);
     expect(new Set(values.map(([host, ms]) => `${host} ${ms}`)).size).toBe(values.length);
     const byKey = values.map(([host, ms, value]) => [`${host} ${ms}`, String(value)] as const);

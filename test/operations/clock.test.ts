@@ -60,7 +60,7 @@ async function writeHour(clocked: ClockedServer, table: string): Promise<void> {
 }
 
 const keptTiles = (clocked: ClockedServer) => clocked.metric('tessera_tiles_kept_by_doubt');
-const COUNT = 'SELECT count(*) FROM life.kept';
+const COUNT = 'SELECT count(*) FROM labs.kept';
 
 describe('a clock that is ahead', () => {
   test('for one run deletes nothing', async () => {
@@ -86,12 +86,12 @@ describe('a clock that is ahead', () => {
   test('at the first start deletes nothing, although some rows are from the future', async () => {
     const right = await startAhead({});
     await writeHour(right, 'kept');
-    await right.rows('CREATE TABLE life.hosts (host varchar PRIMARY KEY, site varchar)');
-    await right.rows("INSERT INTO life.hosts VALUES ('a', 'north')");
+    await right.rows('CREATE TABLE labs.hosts (host varchar PRIMARY KEY, site varchar)');
+    await right.rows("INSERT INTO labs.hosts VALUES ('a', 'north')");
     await right.rows(
-      'CREATE TABLE life.plans (time timestamp, v bigint) WITH (future_window = 100d)',
+      'CREATE TABLE labs.plans (time timestamp, v bigint) WITH (future_window = 100d)',
     );
-    await right.rows('INSERT INTO life.plans VALUES (now() + 90d, 1)');
+    await right.rows('INSERT INTO labs.plans VALUES (now() + 90d, 1)');
     expect(await right.server.stop()).toBe(0);
 
     // A restored directory lacks this file too.
@@ -120,7 +120,7 @@ describe('a server that was paused', () => {
     await writeHour(clocked, 'kept');
     process.kill(clocked.server.pid, 'SIGSTOP');
     const written = clocked.write('kept', [point('b', Date.now(), 1)]);
-    const read = clocked.rows('SELECT min(host) FROM life.kept');
+    const read = clocked.rows('SELECT min(host) FROM labs.kept');
     await setTimeout(10_000);
     process.kill(clocked.server.pid, 'SIGCONT');
     await written;

@@ -16,7 +16,7 @@ import { tracesInFolder } from '../support/traces.ts';
 
 const HOUR = 3_600_000;
 const ROWS = 300;
-const SUM = 'SELECT count(*), sum(measure_value::bigint) FROM life.harmed';
+const SUM = 'SELECT count(*), sum(measure_value::bigint) FROM labs.harmed';
 const WHOLE = [[String(ROWS), String((ROWS * (ROWS - 1)) / 2)]];
 const started: ClockedServer[] = [];
 
@@ -75,7 +75,7 @@ async function expectFailure(
     const failure = await clocked.rows(SUM).catch((error: Error) => error);
     expect(failure, name).toMatchObject({
       name: 'QueryExecutionException',
-      message: expect.stringMatching(/^Stored rows of life\.harmed are (damaged|missing), /),
+      message: expect.stringMatching(/^Stored rows of labs\.harmed are (damaged|missing), /),
     });
     expect(String(failure)).not.toContain(clocked.server.dataDir);
     expect(String(failure)).not.toMatch(/retry/i);
@@ -107,7 +107,7 @@ describe('an object', () => {
     await flip(paths[0]!);
     const next = await startClockedServer({ dataDir: clocked.server.dataDir, tileRows: 1000 });
     started.push(next);
-    await expect(next.rows(SUM)).rejects.toThrow('Stored rows of life.harmed are damaged');
+    await expect(next.rows(SUM)).rejects.toThrow('Stored rows of labs.harmed are damaged');
     expect(await next.rows(SUM.replace('harmed', 'other'))).toEqual(WHOLE);
   });
 
@@ -118,9 +118,9 @@ describe('an object', () => {
     const next = await startClockedServer({ dataDir: clocked.server.dataDir, tileRows: 1000 });
     started.push(next);
     expect(next.server.log()).toContain(`"key":"${paths[0]!.split('/objects/')[1]}"`);
-    expect(next.server.log()).toContain('"table":"life.harmed"');
+    expect(next.server.log()).toContain('"table":"labs.harmed"');
     expect(await next.metric('tessera_magnetic_objects_lost')).toBe(1);
-    await expect(next.rows(SUM)).rejects.toThrow('Stored rows of life.harmed are missing');
+    await expect(next.rows(SUM)).rejects.toThrow('Stored rows of labs.harmed are missing');
   });
 
   test('that is corrupt is not compacted with late rows, which stay where they are', async () => {
@@ -131,7 +131,7 @@ describe('an object', () => {
     for (const table of ['harmed', 'other']) await clocked.write(table, [point(table, late, 7)]);
     await clocked.advance('1h');
     expect(await clocked.objects('tiles/')).toContain(paths[0]!.split('/objects/')[1]);
-    await expect(clocked.rows(SUM)).rejects.toThrow('Stored rows of life.harmed are damaged');
+    await expect(clocked.rows(SUM)).rejects.toThrow('Stored rows of labs.harmed are damaged');
     const [[count] = []] = await clocked.rows(SUM.replace('harmed', 'other'));
     expect(count).toBe(String(ROWS + 1));
     expect(await clocked.metric('tessera_memory_rows')).toBe(1);
@@ -140,17 +140,17 @@ describe('an object', () => {
     const doctor = () => runCommand(['doctor', '--data', clocked.server.dataDir]);
     await expect
       .poll(async () => (await doctor()).stdout)
-      .toContain('Background work on life.harmed is failing.');
+      .toContain('Background work on labs.harmed is failing.');
     expect(await clocked.metric('tessera_tiles_failing')).toBe(1);
     const files = await clocked.objects('');
     for (let retry = 0; retry < 3; retry++) await clocked.advance('1m');
     expect(await clocked.objects('')).toEqual(files);
     expect(await readdir(join(clocked.server.dataDir, 'magnetic', 'drafts'))).toEqual([]);
     await clocked.write('other', [point('erased', await clocked.now(), 1)]);
-    await clocked.rows("DELETE FROM life.other WHERE host = 'erased' PERMANENTLY");
+    await clocked.rows("DELETE FROM labs.other WHERE host = 'erased' PERMANENTLY");
     await expect
       .poll(() => clocked.server.log(), { timeout: 30_000 })
-      .toMatch(/"table":"life.other".*are in no file any more/);
+      .toMatch(/"table":"labs.other".*are in no file any more/);
     expect(clocked.server.log()).not.toContain('could not be erased');
     expect(await tracesInFolder(clocked.server.dataDir, 'erased')).toEqual([]);
     expect((await clocked.rows(SUM.replace('harmed', 'other')))[0]?.[0]).toBe(String(ROWS + 1));
@@ -174,9 +174,9 @@ describe('an object', () => {
     await flip(paths[0]!);
     await clocked.write('harmed', [point('harmed', (await clocked.now()) - 3 * HOUR - 500, 7)]);
     await clocked.advance('1h');
-    await clocked.rows("DELETE FROM life.other WHERE host = 'other' PERMANENTLY");
+    await clocked.rows("DELETE FROM labs.other WHERE host = 'other' PERMANENTLY");
     const log = () => expect.poll(() => clocked.server.log(), { timeout: 30_000 });
-    await log().toMatch(/"table":"life.harmed".*an erasure waits/);
+    await log().toMatch(/"table":"labs.harmed".*an erasure waits/);
     await writeFile(paths[0]!, harmed);
     await clocked.advance('1h');
     await log().toContain('are in no file any more');

@@ -330,9 +330,9 @@ describe('tessera inspect tile', () => {
     const edge = `${iso(nowMs + 3).slice(0, -2)}1Z`; // right above the newest row
     const space = ['0000000000000000', '10000000000000000'];
     expect(of('tile')).toEqual([
-      { kind: 'tile', tile: expect.any(Number), table: 'life.empty', space, from: null, to: null },
-      { kind: 'tile', tile: 1, table: 'life.sealed', space, from: null, to: edge },
-      { kind: 'tile', tile: expect.any(Number), table: 'life.sealed', space, from: edge, to: null },
+      { kind: 'tile', tile: expect.any(Number), table: 'labs.empty', space, from: null, to: null },
+      { kind: 'tile', tile: 1, table: 'labs.sealed', space, from: null, to: edge },
+      { kind: 'tile', tile: expect.any(Number), table: 'labs.sealed', space, from: edge, to: null },
     ]);
     const [empty, , above] = of('tile').map(({ tile }) => tile);
     expect(of('generation')).toMatchObject([
@@ -368,12 +368,12 @@ describe('tessera inspect tile', () => {
 
   test('shows only the requested tiles, also as text, and fails if there are none', async () => {
     const { dataDir } = await sealedFolder();
-    const one = await inspect('tile', dataDir, '--tile', '1', '--table', 'life.sealed');
+    const one = await inspect('tile', dataDir, '--tile', '1', '--table', 'labs.sealed');
     expect(one.of('tile').map(({ tile }) => tile)).toEqual([1]);
-    expect((await inspect('tile', dataDir, '--table', 'life.empty')).of('tile')).toHaveLength(1);
+    expect((await inspect('tile', dataDir, '--table', 'labs.empty')).of('tile')).toHaveLength(1);
     const { stdout } = await runCommand(['inspect', 'tile', dataDir, '--tile', '1']);
     expect(stdout).toMatch(
-      /^tile 1 of life\.sealed\n {2}space {2}0{16} to 10{16}\n {2}time {3}the beginning to 20/,
+      /^tile 1 of labs\.sealed\n {2}space {2}0{16} to 10{16}\n {2}time {3}the beginning to 20/,
     );
     expect(stdout).toMatch(/^ {2}object tiles\/1\/\S+: 6 rows, [\d.]+ K?i?B, 20\S+Z to 20\S+Z$/m);
     expect(stdout).toMatch(/^ {4}host {11}a, b$/m);

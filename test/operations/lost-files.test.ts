@@ -101,7 +101,7 @@ describe('a server started with the loss accepted serves the remaining data', ()
     const dataDir = await without(...paths);
     const objects = (await filesOf(dataDir)).filter((name) => name.endsWith('.parquet'));
     const accepted = await startClockedServer({ dataDir, args: ['--accept-loss'] });
-    const count = 'SELECT count(*) FROM life.rows';
+    const count = 'SELECT count(*) FROM labs.rows';
     if (rows === undefined) {
       await createDatabase(accepted.server);
       await accepted.createTable('rows', retention(1, 100));

@@ -105,13 +105,13 @@ async function randomStep(random: Random): Promise<(table: string) => Promise<un
   const records = recordsOf(random, await clocked.now());
   return (table) => {
     const done = statement
-      ? clocked.rows(statement.replace('$', `life."${table}"`))
+      ? clocked.rows(statement.replace('$', `labs."${table}"`))
       : clocked.write(table, records);
     return done.catch((error: Error) => error.name);
   };
 }
 
-async function describeTable(TableName: string, DatabaseName = 'life') {
+async function describeTable(TableName: string, DatabaseName = 'labs') {
   const { write } = clocked.server;
   const { Table } = await write.send(new DescribeTableCommand({ DatabaseName, TableName }));
   const { Tags } = await write.send(new ListTagsForResourceCommand({ ResourceARN: Table?.Arn }));
@@ -148,7 +148,7 @@ test.each(seeds)('a restored table is identical to its source (seed %i)', async 
     await (await randomStep(random))(source);
     if (random.integer(8) === 0) await clocked.advance('2h');
   }
-  const restored = await restore('--table', `life.${source}`, '--as', `life.${copy}`);
+  const restored = await restore('--table', `labs.${source}`, '--as', `labs.${copy}`);
   expect(restored.code, restored.stderr).toBe(0);
   expect(await describeTable(copy)).toEqual(await describeTable(source));
 
@@ -159,7 +159,7 @@ test.each(seeds)('a restored table is identical to its source (seed %i)', async 
     expect(await apply(copy)).toEqual(await apply(source));
   }
   for (const table of [source, copy])
-    await clocked.rows(`UNDELETE FROM life."${table}" WHERE true`).catch(() => {});
+    await clocked.rows(`UNDELETE FROM labs."${table}" WHERE true`).catch(() => {});
   await clocked.advance('5h');
   const [found, expected] = [await describeTable(copy), await describeTable(source)];
   expect(found.rows).toEqual(expected.rows);
@@ -183,7 +183,7 @@ test('a database is restored with its tags, and with objects that need several r
   });
   await clocked.write('large', large);
   for (const table of ['empty', 'small', 'large']) {
-    await clocked.rows(`ALTER TABLE life.${table} RENAME TO "plant.eu".${table}`);
+    await clocked.rows(`ALTER TABLE labs.${table} RENAME TO "plant.eu".${table}`);
   }
 
   const restored = await restore('--database', 'plant.eu', '--as', 'before');
@@ -201,14 +201,14 @@ test('a deleted table is restored under its own name, but never over an existing
   await clocked.createTable('deleted');
   await clocked.write('deleted', [point('a', await clocked.now(), 1)]);
   const at = new Date().toISOString();
-  const refused = await restore('--table', 'life.deleted');
-  expect(refused.stderr).toContain('there is a table life.deleted');
+  const refused = await restore('--table', 'labs.deleted');
+  expect(refused.stderr).toContain('there is a table labs.deleted');
   await clocked.server.write.send(
-    new DeleteTableCommand({ DatabaseName: 'life', TableName: 'deleted' }),
+    new DeleteTableCommand({ DatabaseName: 'labs', TableName: 'deleted' }),
   );
-  expect((await restore('--table', 'life.deleted')).stderr).toContain('there was no table');
-  expect((await restore('--table', '"life".deleted', '--at', at)).code).toBe(0);
-  expect(await clocked.rows('SELECT host FROM life.deleted')).toEqual([['a']]);
+  expect((await restore('--table', 'labs.deleted')).stderr).toContain('there was no table');
+  expect((await restore('--table', '"labs".deleted', '--at', at)).code).toBe(0);
+  expect(await clocked.rows('SELECT host FROM labs.deleted')).toEqual([['a']]);
 });
 
 test('an unfinished restore stays invisible, and malformed uploads are rejected', async () => {
@@ -225,14 +225,14 @@ test('an unfinished restore stays invisible, and malformed uploads are rejected'
       cuts: [null],
       ...changes,
     });
-    return call('CreateTableRestore', { DatabaseName: 'life', TableName: 'hidden', Definition });
+    return call('CreateTableRestore', { DatabaseName: 'labs', TableName: 'hidden', Definition });
   };
   const malformed = [{ createdMs: 'x' }, { schema: { ...schema, attributes: [['a', 'b']] } }];
   for (const changes of malformed) await expect(create(changes)).rejects.toThrow('malformed');
   await expect(create({ cuts: ['t5', null] })).rejects.toThrow('do not cover');
   const { RestoreId, FirstTile: Tile } = (await create({})) as { RestoreId: 0; FirstTile: 0 };
-  expect((await clocked.rows('SHOW TABLES FROM life')).flat()).not.toContain('hidden');
-  await expect(clocked.rows('UNDELETE TABLE life.hidden')).rejects.toThrow('no deleted table');
+  expect((await clocked.rows('SHOW TABLES FROM labs')).flat()).not.toContain('hidden');
+  await expect(clocked.rows('UNDELETE TABLE labs.hidden')).rejects.toThrow('no deleted table');
 
   const upload = (dimensions: readonly number[], changes = {}) => {
     const description = JSON.stringify([1, 'any', 1, 4, 1234, '0', 0, dimensions, [], null]);

@@ -30,8 +30,8 @@ test(
     await loadFleet(clocked);
     await clocked.createTable('brief', retention(1, 1));
     await clocked.write('brief', [point('a', await clocked.now(), 1)]);
-    await clocked.rows(`CREATE MATERIALIZED VIEW life.hours AS
-    SELECT bin(time, 1h), count(*) AS n FROM life.brief GROUP BY 1`);
+    await clocked.rows(`CREATE MATERIALIZED VIEW labs.hours AS
+    SELECT bin(time, 1h), count(*) AS n FROM labs.brief GROUP BY 1`);
     await clocked.advance('2h');
     expect(await clocked.metric('tessera_magnetic_offloaded_tiles')).toBeGreaterThan(16);
     expect(await clocked.server.stop()).toBe(0);
@@ -44,20 +44,20 @@ test(
     await clocked.server.kill();
     clocked = await start(previous);
     expect(await sumOfFleet(clocked)).toBe(FLEET_ROWS);
-    await clocked.rows('DROP MATERIALIZED VIEW life.hours');
+    await clocked.rows('DROP MATERIALIZED VIEW labs.hours');
     expect(await clocked.server.stop()).toBe(0);
 
     clocked = await start(PROGRAM);
     await clocked.advance('5d');
     await clocked.advance('1h');
     expect(await objectsOfAHost(clocked)).toBeLessThanOrEqual(2);
-    const all = 'SELECT * FROM life.fleet ORDER BY host, time';
+    const all = 'SELECT * FROM labs.fleet ORDER BY host, time';
     const rows = await clocked.rows(all);
     expect(rows).toHaveLength(FLEET_ROWS);
     expect(await clocked.server.stop()).toBe(0);
     clocked = await start(previous);
     expect(await clocked.rows(all)).toEqual(rows);
-    await clocked.rows("DELETE FROM life.fleet WHERE host = 'host-77'");
+    await clocked.rows("DELETE FROM labs.fleet WHERE host = 'host-77'");
     await clocked.advance('6d');
     expect(await sumOfFleet(clocked)).toBe(FLEET_ROWS - 44);
   },
@@ -78,15 +78,15 @@ test(
     await loadFleet(clocked);
     await clocked.advance('5d');
     await clocked.advance('1h');
-    await clocked.rows("DELETE FROM life.fleet WHERE host = 'host-76'");
-    const all = 'SELECT * FROM life.fleet ORDER BY host, time';
+    await clocked.rows("DELETE FROM labs.fleet WHERE host = 'host-76'");
+    const all = 'SELECT * FROM labs.fleet ORDER BY host, time';
     const rows = await clocked.rows(all);
     await clocked.server.kill();
     clocked = clockedServerOf(
       await startTessera({ program: previousProgram(), dataDir, args: FLAGS }),
     );
     expect(await clocked.rows(all)).toEqual(rows);
-    await clocked.rows("UNDELETE FROM life.fleet WHERE host = 'host-76'");
+    await clocked.rows("UNDELETE FROM labs.fleet WHERE host = 'host-76'");
     await clocked.advance('6d');
     expect(await sumOfFleet(clocked)).toBe(FLEET_ROWS);
   },

@@ -15,7 +15,7 @@ import {
 } from '../support/clocked-server.ts';
 
 const ROWS = 50;
-const COUNT = 'SELECT count(*) FROM life.kept';
+const COUNT = 'SELECT count(*) FROM labs.kept';
 /** Deleted tables free their files at once. */
 const ARGS = ['--keep-deleted', '0'];
 
@@ -76,7 +76,7 @@ test('a table is recovered by restoring metadata from before its deletion', asyn
   }
   await restart();
   expect(clocked.server.log()).not.toContain('no tile has');
-  const kept = { DatabaseName: 'life', TableName: 'kept' };
+  const kept = { DatabaseName: 'labs', TableName: 'kept' };
   await clocked.server.write.send(new DeleteTableCommand(kept));
   await expect.poll(() => clocked.objects('tiles/')).toEqual([]);
   await clocked.server.stop();

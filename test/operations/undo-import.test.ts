@@ -32,7 +32,7 @@ const run = (...args: readonly string[]) =>
   runCommand(['import', ...args, '--data', clocked.server.dataDir]);
 
 /** Hosts with their values. */
-const rows = () => clocked.rows('SELECT host, load FROM life.loads ORDER BY host');
+const rows = () => clocked.rows('SELECT host, load FROM labs.loads ORDER BY host');
 
 const csv = (lines: readonly (readonly [ageMs: number, host: string, load: number])[]) =>
   `time,host,load\n${lines.map(([age, ...rest]) => `${[now - age, ...rest]}\n`).join('')}`;
@@ -45,7 +45,7 @@ async function importedWith(flags: readonly string[], lines: Lines): Promise<str
   const path = join(clocked.server.dataDir, 'rows.csv');
   writeFileSync(path, csv(lines));
   const { stderr } = await run(
-    ...[path, '--table', 'life.loads', '--time-format', 'ms'],
+    ...[path, '--table', 'labs.loads', '--time-format', 'ms'],
     ...['--dimensions', 'host', '--measures', 'load:bigint', ...flags],
     ...['--progress', `${path}.progress`, '--rejected', `${path}.rejected`],
   );
@@ -61,11 +61,11 @@ test('an import is undone, except for rows that others have written', async () =
     [4, 'c', 5],
   ] as const;
   const told = await imported(...lines);
-  expect(told).toContain('3 new rows in life.loads, 1 already stored');
-  const id = /To undo: tessera import --undo (\w+) --table life.loads\n/.exec(told)?.[1] ?? '';
+  expect(told).toContain('3 new rows in labs.loads, 1 already stored');
+  const id = /To undo: tessera import --undo (\w+) --table labs.loads\n/.exec(told)?.[1] ?? '';
   // Rows are compared without regard to who has stored them.
-  expect(await imported(...lines)).toContain('0 new rows in life.loads, 4 already stored');
-  const columns = await clocked.rows('DESCRIBE life.loads');
+  expect(await imported(...lines)).toContain('0 new rows in labs.loads, 4 already stored');
+  const columns = await clocked.rows('DESCRIBE labs.loads');
   expect(columns.map(([name]) => name)).toEqual(['host', 'measure_name', 'time', 'load']);
   await clocked.write('loads', [
     {
@@ -78,15 +78,15 @@ test('an import is undone, except for rows that others have written', async () =
     },
   ]);
   await clocked.advance('2h');
-  const undone = await run('--undo', id, '--table', 'life.loads');
-  expect(undone.stderr).toContain('2 rows removed from life.loads');
+  const undone = await run('--undo', id, '--table', 'labs.loads');
+  expect(undone.stderr).toContain('2 rows removed from labs.loads');
   expect(await rows()).toEqual([
     ['c', '6'],
     ['first', '1'],
     ['shared', '2'],
   ]);
-  expect((await run('--undo', id, '--table', 'life.loads')).code).toBe(1);
-  expect(await clocked.rows(`UNDELETE FROM life.loads WHERE ts_load = '${id}'`)).toEqual([['2']]);
+  expect((await run('--undo', id, '--table', 'labs.loads')).code).toBe(1);
+  expect(await clocked.rows(`UNDELETE FROM labs.loads WHERE ts_load = '${id}'`)).toEqual([['2']]);
 });
 
 test('a batch load task is undone by its id alone', async () => {
@@ -103,7 +103,7 @@ test('a batch load task is undone by its id alone', async () => {
   const { write } = clocked.server;
   const { TaskId } = await write.send(
     new CreateBatchLoadTaskCommand({
-      TargetDatabaseName: 'life',
+      TargetDatabaseName: 'labs',
       TargetTableName: 'loads',
       DataModelConfiguration: {
         DataModel: {
@@ -127,7 +127,7 @@ test('a batch load task is undone by its id alone', async () => {
   await expect.poll(state, { timeout: 60_000 }).toBe('SUCCEEDED');
   expect(await rows()).toHaveLength(before.length + 2);
   const undone = await run('--undo', TaskId ?? '');
-  expect(undone.stderr).toContain('2 rows removed from life.loads');
+  expect(undone.stderr).toContain('2 rows removed from labs.loads');
   expect(await rows()).toEqual(before);
 });
 
@@ -136,10 +136,10 @@ async function replaced(...lines: Lines): Promise<string> {
   return /--undo (\w+)/.exec(await importedWith(['--replace'], lines))?.[1] ?? '';
 }
 
-const undone = async (id: string) => (await run('--undo', id, '--table', 'life.loads')).stderr;
+const undone = async (id: string) => (await run('--undo', id, '--table', 'labs.loads')).stderr;
 
 test('rows that imports replaced are restored, from memory and from objects', async () => {
-  await clocked.rows('DELETE FROM life.loads WHERE true');
+  await clocked.rows('DELETE FROM labs.loads WHERE true');
   await imported([50 * DAY_MS, 'old', 1]);
   await clocked.advance('2h');
   await imported([6, 'hot', 2], [7, 'kept', 3]);
@@ -149,25 +149,25 @@ test('rows that imports replaced are restored, from memory and from objects', as
   expect(afterFirst.join(' ')).toBe('hot,20 kept,3 new,40 old,10');
   const second = await replaced([6, 'hot', 200], [7, 'kept', 300]);
   await clocked.advance('2h');
-  expect(await undone(second)).toContain('2 rows removed from life.loads, and 2 rows restored');
+  expect(await undone(second)).toContain('2 rows removed from labs.loads, and 2 rows restored');
   expect(await rows()).toEqual(afterFirst);
-  expect(await undone(first)).toContain('3 rows removed from life.loads, and 2 rows restored');
+  expect(await undone(first)).toContain('3 rows removed from labs.loads, and 2 rows restored');
   expect(await rows()).toEqual(original);
   // The rows have their versions again, and nothing of the import is left in them.
-  expect(await imported([6, 'hot', 2])).toContain('0 new rows in life.loads, 1 already stored');
-  await clocked.rows("DELETE FROM life.loads WHERE host = 'hot'");
+  expect(await imported([6, 'hot', 2])).toContain('0 new rows in labs.loads, 1 already stored');
+  await clocked.rows("DELETE FROM labs.loads WHERE host = 'hot'");
   expect(await undone(first)).toContain('has no rows of the import');
-  expect(await clocked.rows("UNDELETE FROM life.loads WHERE host = 'hot'")).toEqual([['1']]);
+  expect(await clocked.rows("UNDELETE FROM labs.loads WHERE host = 'hot'")).toEqual([['1']]);
   expect(await rows()).toEqual(original);
 });
 
 test('replaced rows are not restored by any other UNDELETE, or after a permanent DELETE', async () => {
   const id = await replaced([6, 'hot', 21], [7, 'kept', 31]);
-  await clocked.rows("DELETE FROM life.loads WHERE host = 'hot'");
-  expect(await clocked.rows("UNDELETE FROM life.loads WHERE host = 'hot' AND load = 2")).toEqual([
+  await clocked.rows("DELETE FROM labs.loads WHERE host = 'hot'");
+  expect(await clocked.rows("UNDELETE FROM labs.loads WHERE host = 'hot' AND load = 2")).toEqual([
     ['0'],
   ]);
-  await clocked.rows("DELETE FROM life.loads WHERE host = 'kept' PERMANENTLY");
+  await clocked.rows("DELETE FROM labs.loads WHERE host = 'kept' PERMANENTLY");
   expect(await undone(id)).toContain('and 1 row restored');
   expect((await rows()).join(' ')).toBe('hot,2 old,1');
 });
@@ -182,9 +182,9 @@ test('an interrupted import says how to undo it, and then starts from scratch', 
   const progress = `${path}.progress`;
   const lines = Array.from({ length: 100_000 }, (_, at) => [at, 'stopped', at] as const);
   writeFileSync(path, csv(lines));
-  const args = [path, '--table', 'life.loads', '--time-format', 'ms', '--progress', progress];
+  const args = [path, '--table', 'labs.loads', '--time-format', 'ms', '--progress', progress];
   args.push('--dimensions', 'host', '--measures', 'load:bigint', '--connections', '1');
-  const count = () => clocked.rows("SELECT count(*) FROM life.loads WHERE host = 'stopped'");
+  const count = () => clocked.rows("SELECT count(*) FROM labs.loads WHERE host = 'stopped'");
   const child = spawn(process.execPath, [
     PROGRAM,
     'import',
@@ -195,8 +195,8 @@ test('an interrupted import says how to undo it, and then starts from scratch', 
   const told = text(child.stderr);
   await expect.poll(async () => Number(await count()), { interval: 5 }).toBeGreaterThan(1000);
   child.kill('SIGINT');
-  const [, id = ''] = /--undo (\w+) --table life.loads --progress '.+'\n/.exec(await told) ?? [];
-  const undone = await run('--undo', id, '--table', 'life.loads', '--progress', progress);
+  const [, id = ''] = /--undo (\w+) --table labs.loads --progress '.+'\n/.exec(await told) ?? [];
+  const undone = await run('--undo', id, '--table', 'labs.loads', '--progress', progress);
   expect(undone).toMatchObject({ code: 0 });
   expect(await count()).toEqual([['0']]);
   expect((await run(...args)).stderr).not.toContain('Resuming');

@@ -37,7 +37,7 @@ export async function runScripts(
     await clocked.createTable(table, {
       MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true },
     });
-    clients.set(loaded, promqlClient(clocked.server, `life/${table}`));
+    clients.set(loaded, promqlClient(clocked.server, `labs/${table}`));
     await clients.get(loaded)!.write(loaded.filter(({ samples }) => samples.length > 0));
   }
   for (const state of ['hot', 'sealed']) {

@@ -20,12 +20,12 @@ afterAll(() => clocked?.server.dispose());
 async function expectLookups(column: string, rows: ReadonlyMap<string, number | undefined>) {
   for (let round = 0; round < 3; round++) {
     for (const [trace, row] of rows) {
-      const found = await clocked.rows(`SELECT seq FROM life.events WHERE ${column} = '${trace}'`);
+      const found = await clocked.rows(`SELECT seq FROM labs.events WHERE ${column} = '${trace}'`);
       expect(found, trace).toEqual(row === undefined ? [] : [[`${row}`]]);
     }
   }
-  const selected = `SELECT seq, ${column} FROM life.events ORDER BY seq DESC LIMIT 3`;
-  const counted = `SELECT count(DISTINCT ${column}), sum(seq) FROM life.events`;
+  const selected = `SELECT seq, ${column} FROM labs.events ORDER BY seq DESC LIMIT 3`;
+  const counted = `SELECT count(DISTINCT ${column}), sum(seq) FROM labs.events`;
   for (const sql of [selected, counted]) {
     const reference = sql.replace('SELECT', 'SELECT /*+ NO_FAST_PATHS */');
     expect(await clocked.rows(sql)).toEqual(await clocked.rows(reference));
@@ -43,7 +43,7 @@ test('lookups by value stay right through the life of an event table', async () 
     (_, row) => `${now - ROWS + row},h${row % 5},${row},${traceOf(row)}\n`,
   );
   writeFileSync(path, `time,host,seq,trace\n${lines.join('')}`);
-  const flags = ['--table', 'life.events', '--time-format', 'ms', '--dimensions', 'host'];
+  const flags = ['--table', 'labs.events', '--time-format', 'ms', '--dimensions', 'host'];
   const files = ['--progress', `${path}.progress`, '--rejected', `${path}.rejected`];
   const imported = await runCommand(['import', path, ...flags, ...files, '--data', dataDir]);
   expect(imported.code, imported.stderr).toBe(0);
@@ -63,15 +63,15 @@ test('lookups by value stay right through the life of an event table', async () 
   expect(traces?.bloom_filter_offset).toBeDefined();
   await expectLookups('trace', expected);
 
-  await clocked.rows(`UPDATE life.events SET trace = 'corrected' WHERE trace = '${traceOf(7)}'`);
-  await clocked.rows(`DELETE FROM life.events WHERE trace = '${traceOf(ROWS - 1)}'`);
+  await clocked.rows(`UPDATE labs.events SET trace = 'corrected' WHERE trace = '${traceOf(7)}'`);
+  await clocked.rows(`DELETE FROM labs.events WHERE trace = '${traceOf(ROWS - 1)}'`);
   expected
     .set('corrected', 7)
     .set(traceOf(7), undefined)
     .set(traceOf(ROWS - 1), undefined);
   await expectLookups('trace', expected);
 
-  await clocked.rows('ALTER TABLE life.events RENAME COLUMN trace TO trace_id');
+  await clocked.rows('ALTER TABLE labs.events RENAME COLUMN trace TO trace_id');
   await clocked.advance('1h');
   await expectLookups('trace_id', expected);
 

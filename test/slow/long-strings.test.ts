@@ -14,19 +14,19 @@ test('are written, searched and sealed within the limit', { timeout: 400_000 }, 
   onTestFinished(() => clocked.server.dispose());
   const { url, pid } = clocked.server;
   const now = await clocked.now();
-  const search = "SELECT count(*) FROM life.logs WHERE line LIKE '%<17>%'";
+  const search = "SELECT count(*) FROM labs.logs WHERE line LIKE '%<17>%'";
 
   for (let row = 0; row < ROWS; row++) {
     const body = `logs,host=a line="${`<${row}>`.padStart(MIB, 'x')}" ${now - ROWS + row}`;
     const write = async () => {
-      const response = await fetch(`${url}/write?db=life&precision=ms`, { method: 'POST', body });
+      const response = await fetch(`${url}/write?db=labs&precision=ms`, { method: 'POST', body });
       return `${response.status}${await response.text()}`;
     };
     await expect.poll(write, { timeout: 120_000, interval: 200 }).toBe('204');
   }
   await clocked.advance('2d');
 
-  const objects = await clocked.rows('SHOW OBJECTS FROM life.logs');
+  const objects = await clocked.rows('SHOW OBJECTS FROM labs.logs');
   expect(objects.reduce((sum, object) => sum + Number(object[4]), 0)).toBe(ROWS);
   expect(await clocked.rows(search)).toEqual([['1']]);
   if (process.platform !== 'linux') return;

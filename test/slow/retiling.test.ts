@@ -43,12 +43,12 @@ async function load(table: string, nameOf: (number: number, reading: number) => 
 }
 
 async function objectsRead(table: string, condition: string): Promise<readonly number[]> {
-  const plan = await clocked.explain(`SELECT * FROM life.${table} WHERE ${condition}`);
+  const plan = await clocked.explain(`SELECT * FROM labs.${table} WHERE ${condition}`);
   return /(\d+) of (\d+) objects/.exec(plan)!.slice(1).map(Number);
 }
 
 async function totals(table: string, condition = 'true'): Promise<readonly number[]> {
-  const sql = `SELECT count(*), sum(measure_value::bigint) FROM life.${table} WHERE ${condition}`;
+  const sql = `SELECT count(*), sum(measure_value::bigint) FROM labs.${table} WHERE ${condition}`;
   return (await clocked.rows(sql)).flat().map(Number);
 }
 
@@ -99,9 +99,9 @@ test('decimals, random doubles and NULLs keep their values in either encoding', 
     );
   }
   const read = async () => [
-    await clocked.rows('SELECT * FROM life.doubles ORDER BY host, time'),
+    await clocked.rows('SELECT * FROM labs.doubles ORDER BY host, time'),
     await clocked.rows(
-      'SELECT host, max(measure_value::double) FROM life.doubles GROUP BY 1 ORDER BY 1',
+      'SELECT host, max(measure_value::double) FROM labs.doubles GROUP BY 1 ORDER BY 1',
     ),
   ];
   const before = await read();
@@ -124,11 +124,11 @@ test('corrections, late rows and mutations keep the layout, and the window expir
   await clocked.advance('1h');
   expect(await totals('changed')).toEqual(expected);
 
-  await clocked.rows("UPDATE life.changed SET host = 'a' WHERE host = 'host-77'");
-  await clocked.rows("DELETE FROM life.changed WHERE host = 'host-30'");
+  await clocked.rows("UPDATE labs.changed SET host = 'a' WHERE host = 'host-77'");
+  await clocked.rows("DELETE FROM labs.changed WHERE host = 'host-30'");
   await clocked.advance('1h');
   expect(await totals('changed', "host IN ('a', 'host-30')")).toEqual([READINGS + 1, READINGS + 3]);
-  await clocked.rows("UNDELETE FROM life.changed WHERE host = 'host-30'");
+  await clocked.rows("UNDELETE FROM labs.changed WHERE host = 'host-30'");
   await clocked.advance('1h');
   expect(await totals('changed')).toEqual(expected);
   expect((await objectsRead('changed', "host = 'host-150'"))[0]).toBeLessThanOrEqual(3);
@@ -140,11 +140,11 @@ test('corrections, late rows and mutations keep the layout, and the window expir
 
 test('a materialized view with many series is re-tiled after a week, and follows late rows', async () => {
   const fromMs = await load('source');
-  await clocked.rows(`CREATE MATERIALIZED VIEW life.minutes AS
-    SELECT bin(time, 1m) AS time, host, sum(measure_value::bigint) AS v FROM life.source GROUP BY 1, 2`);
+  await clocked.rows(`CREATE MATERIALIZED VIEW labs.minutes AS
+    SELECT bin(time, 1m) AS time, host, sum(measure_value::bigint) AS v FROM labs.source GROUP BY 1, 2`);
   const ofHost = async () => {
     const condition = `host = 'host-77' AND time < from_milliseconds(${fromMs + 60 * MINUTE})`;
-    const [[sum] = []] = await clocked.rows(`SELECT sum(v) FROM life.minutes WHERE ${condition}`);
+    const [[sum] = []] = await clocked.rows(`SELECT sum(v) FROM labs.minutes WHERE ${condition}`);
     return { sum: Number(sum), objects: (await objectsRead('minutes', condition))[0] };
   };
   await clocked.advance('1h');
@@ -160,6 +160,6 @@ test('a materialized view with many series is re-tiled after a week, and follows
   expect((await ofHost()).sum).toBe(READINGS + 5);
   const rows = HOSTS * READINGS;
   expect(
-    (await clocked.rows('SELECT count(*), sum(v) FROM life.minutes')).flat().map(Number),
+    (await clocked.rows('SELECT count(*), sum(v) FROM labs.minutes')).flat().map(Number),
   ).toEqual([rows, rows + 5]);
 });

@@ -119,7 +119,7 @@ const rows = (sql: string) => (server: Server) =>
     sql
       .replaceAll('$minute', `date_diff('minute', $start, time)`)
       .replaceAll('$start', `from_milliseconds(${server.fromMs})`)
-      .replaceAll('$', 'life.meters'),
+      .replaceAll('$', 'labs.meters'),
   );
 
 const ALL = 'SELECT host, zone, $minute, n, x, ok, note, seen FROM $ ORDER BY host, time';
@@ -183,7 +183,7 @@ test('statements that run at once all finish', async () => {
 
 test('a result that is cancelled between its pages releases its files', async () => {
   await same(async ({ server: { query } }) => {
-    const request = { QueryString: 'SELECT * FROM life.meters', MaxRows: 10 };
+    const request = { QueryString: 'SELECT * FROM labs.meters', MaxRows: 10 };
     const { QueryId, NextToken } = await query.send(new QueryCommand(request));
     await query.send(new CancelQueryCommand({ QueryId }));
     expect(NextToken).toBeDefined();
@@ -221,7 +221,7 @@ test('rows are deleted, restored and updated', async () => {
 
 test('an Iceberg snapshot has all rows, and serves its files', async () => {
   const count = await same(async ({ server }) => {
-    const table = await loadTable(server, 'life.meters');
+    const table = await loadTable(server, 'labs.meters');
     const client = filesClient(table);
     const recordsIn = async (location: string) => {
       const { Body } = await client.send(new GetObjectCommand(objectAt(location)));

@@ -15,7 +15,7 @@ import { RECORDS_PER_WRITE_MAX } from '../../src/base/limits/write.ts';
 import { rowsOf, type Value } from './rows.ts';
 import { startTessera, type Tessera } from './tessera.ts';
 
-const DATABASE = 'life';
+const DATABASE = 'labs';
 
 export interface ClockedServer {
   readonly server: Tessera;

@@ -38,7 +38,7 @@ export async function retile(clocked: ClockedServer, table: string): Promise<voi
 /** Checks that re-tiling has written most of the objects, and that a host prunes most of them. */
 export async function expectRetiled(clocked: ClockedServer, table: string): Promise<void> {
   const objects = await clocked.rows(
-    `SHOW OBJECTS FROM life.${table} WHERE host = '${hostOf(111)}'`,
+    `SHOW OBJECTS FROM labs.${table} WHERE host = '${hostOf(111)}'`,
   );
   const count = (column: number) => objects.filter((row) => `${row.at(column)}` === 'true').length;
   expect(count(-2), 're-tiled objects').toBeGreaterThan(objects.length / 2);

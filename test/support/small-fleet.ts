@@ -5,7 +5,7 @@ const HOSTS = 250;
 const READINGS = 44;
 export const FLEET_ROWS = HOSTS * READINGS;
 
-/** Backfills `life.fleet` with a value of 1 for each host and minute, and seals it. */
+/** Backfills `labs.fleet` with a value of 1 for each host and minute, and seals it. */
 export async function loadFleet(clocked: ClockedServer): Promise<void> {
   const late = { MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true } };
   await clocked.createTable('fleet', { ...retention(1, 30), ...late });
@@ -21,11 +21,11 @@ export async function loadFleet(clocked: ClockedServer): Promise<void> {
 
 export async function sumOfFleet(clocked: ClockedServer): Promise<number> {
   return Number(
-    (await clocked.rows('SELECT sum(measure_value::bigint) FROM life.fleet')).flat()[0],
+    (await clocked.rows('SELECT sum(measure_value::bigint) FROM labs.fleet')).flat()[0],
   );
 }
 
 export async function objectsOfAHost(clocked: ClockedServer): Promise<number> {
-  const plan = await clocked.explain("SELECT * FROM life.fleet WHERE host = 'host-77'");
+  const plan = await clocked.explain("SELECT * FROM labs.fleet WHERE host = 'host-77'");
   return Number(/(\d+) of \d+ objects/.exec(plan)![1]);
 }

@@ -15,7 +15,7 @@ const MEASURES = 8;
 const COLUMNS =
   'count(*), count(DISTINCT time), count(DISTINCT measure_value::bigint), ' +
   'max(measure_value::bigint)';
-const TOTALS = `SELECT ${COLUMNS} FROM life.split`;
+const TOTALS = `SELECT ${COLUMNS} FROM labs.split`;
 
 /** The final size of the table, and how much of it a query for one measure name scans. */
 export interface CutTable {

@@ -12,7 +12,7 @@ import { trinoCall } from '../support/trino-call.ts';
 
 type Headers = Record<string, string>;
 
-const TABLE = { DatabaseName: 'life', TableName: 'rows' };
+const TABLE = { DatabaseName: 'labs', TableName: 'rows' };
 let clocked: ClockedServer;
 
 beforeAll(async () => {
@@ -77,7 +77,7 @@ test.each(['before', 'after'])('a client resets its connection %s it is accepted
   }
   // These writes become durable after any that the server has read from those connections.
   for (const version of [1, 2, 3]) await clocked.write('rows', [point(when, nowMs, 1, version)]);
-  expect(await clocked.rows("SELECT host FROM life.rows WHERE host LIKE 'denied%'")).toEqual([]);
+  expect(await clocked.rows("SELECT host FROM labs.rows WHERE host LIKE 'denied%'")).toEqual([]);
 });
 
 describe('behind a proxy', () => {
@@ -111,23 +111,23 @@ describe('behind a proxy', () => {
   test.each(
     Object.entries({
       WriteRecords: call('WriteRecords', { ...TABLE, Records: [point('b', Date.now(), 1)] }),
-      Query: call('Query', { QueryString: 'SELECT count(*) FROM life.rows' }),
+      Query: call('Query', { QueryString: 'SELECT count(*) FROM labs.rows' }),
       DescribeTable: call('DescribeTable', TABLE),
-      'line protocol': send('/api/v2/write?bucket=life/rows', { body: 'm,host=a v=1' }),
-      Prometheus: send('/api/v1/read?db=life/rows', {
+      'line protocol': send('/api/v2/write?bucket=labs/rows', { body: 'm,host=a v=1' }),
+      Prometheus: send('/api/v1/read?db=labs/rows', {
         headers: { 'content-encoding': 'snappy', 'content-type': 'application/x-protobuf' },
         body: Uint8Array.from(compressed(readRequestOf(0n, 1n, []))),
       }),
-      PromQL: send('/prometheus/life/rows/api/v1/query?query=load', { method: 'GET' }),
-      'promql()': call('Query', { QueryString: "SELECT * FROM promql(life.rows, 'load')" }),
+      PromQL: send('/prometheus/labs/rows/api/v1/query?query=load', { method: 'GET' }),
+      'promql()': call('Query', { QueryString: "SELECT * FROM promql(labs.rows, 'load')" }),
       OTLP: send('/v1/metrics', {
         headers: { 'content-type': 'application/json' },
         body: JSON.stringify(exportOf(gauge('load', sample))),
       }),
-      Arrow: send('/v1/query', { body: 'SELECT count(*) FROM life.rows' }),
-      Iceberg: send('/v1/namespaces/life/tables/rows', { method: 'GET' }),
+      Arrow: send('/v1/query', { body: 'SELECT count(*) FROM labs.rows' }),
+      Iceberg: send('/v1/namespaces/labs/tables/rows', { method: 'GET' }),
       Trino: async (more: Headers) =>
-        (await trinoCall(user, 'SELECT count(*) FROM life.rows', more)).error?.message ?? 'allowed',
+        (await trinoCall(user, 'SELECT count(*) FROM labs.rows', more)).error?.message ?? 'allowed',
       S3: bySdk(S3Client, new ListBucketsCommand({})),
       IAM: bySdk(iam.IAMClient as never, new iam.ListUsersCommand({})),
     }),

@@ -65,7 +65,7 @@ describe('the temporal range', () => {
     ['an end that is not included', 'WHERE time >= ago(40m) AND time < now()', 2_399_999_999_999],
     ['no predicate: all that the table keeps', '', (365 * 24 + 1) * HOUR + FUTURE],
   ])('of %s', async (_, where, nanos) => {
-    const insights = await insightsOf(`SELECT * FROM life.year ${where}`);
+    const insights = await insightsOf(`SELECT * FROM labs.year ${where}`);
     expect(insights?.QueryTemporalRange?.Max?.Value).toBe(nanos);
   });
 });
@@ -78,7 +78,7 @@ describe('the spatial coverage', () => {
     ['keyed', "host LIKE 'a%'", 'host', 1],
     ['keyed', "measure_name = 'load'", 'host', 1],
   ])('of %s where %s', async (table, where, key, share) => {
-    const insights = await insightsOf(`SELECT count(*) FROM life.${table} WHERE ${where}`);
+    const insights = await insightsOf(`SELECT count(*) FROM labs.${table} WHERE ${where}`);
     const { Value, PartitionKey } = insights?.QuerySpatialCoverage?.Max ?? {};
     expect({ Value, PartitionKey }).toEqual({ Value: share, PartitionKey: [key] });
   });
@@ -86,7 +86,7 @@ describe('the spatial coverage', () => {
 
 test('a paginator gets insights with the last page, and they cover the whole result', async () => {
   const { client, region } = newClient();
-  const QueryString = `SELECT a.host FROM life.year a JOIN life.keyed b ON a.host = b.host
+  const QueryString = `SELECT a.host FROM labs.year a JOIN labs.keyed b ON a.host = b.host
     WHERE a.time > ago(1h) ORDER BY 1`;
   const pages = [];
   const input = { QueryString, QueryInsights };
@@ -96,7 +96,7 @@ test('a paginator gets insights with the last page, and they cover the whole res
   const last = pages.pop()?.QueryInsightsResponse;
   expect(pages.map((page) => page.QueryInsightsResponse)).toEqual(pages.map(() => undefined));
   const arn = (table: string) =>
-    `arn:aws:timestream:${region}:000000000000:database/life/table/${table}`;
+    `arn:aws:timestream:${region}:000000000000:database/labs/table/${table}`;
   expect(last).toEqual({
     QuerySpatialCoverage: {
       Max: { Value: 1, TableArn: arn('year'), PartitionKey: ['measure_name'] },
@@ -112,7 +112,7 @@ test('a paginator gets insights with the last page, and they cover the whole res
 
 test('requests for later pages need not enable insights again', async () => {
   const { client } = newClient();
-  const QueryString = 'SELECT host FROM life.year ORDER BY host';
+  const QueryString = 'SELECT host FROM labs.year ORDER BY host';
   const first = await client.send(new QueryCommand({ QueryString, QueryInsights, MaxRows: 2 }));
   expect(first.QueryInsightsResponse).toBeUndefined();
   const { NextToken } = first;
@@ -123,7 +123,7 @@ test('requests for later pages need not enable insights again', async () => {
 
 test.each([
   ['SELECT 1', 1],
-  ['SHOW TABLES FROM life', 2],
+  ['SHOW TABLES FROM labs', 2],
 ])('a statement without tables has no ranges: %s', async (sql, rows) => {
   const { OutputBytes, ...insights } = (await insightsOf(sql)) ?? {};
   expect(OutputBytes).toBeGreaterThan(0);
@@ -132,7 +132,7 @@ test.each([
 
 test('insights are returned only on request', async () => {
   const { client } = newClient();
-  const QueryString = 'SELECT host FROM life.year';
+  const QueryString = 'SELECT host FROM labs.year';
   for (const input of [{}, { QueryInsights: { Mode: 'DISABLED' } }] as const) {
     const answer = await client.send(new QueryCommand({ QueryString, ...input }));
     expect(answer).not.toHaveProperty('QueryInsightsResponse');

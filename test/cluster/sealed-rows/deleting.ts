@@ -42,20 +42,20 @@ describe('DELETE in a cluster', () => {
 
   it.each(CLUSTER_ZONES)('counts and deletes at member %s', async (zone) => {
     const host = `h${CLUSTER_ZONES.indexOf(zone)}`;
-    const statement = `DELETE FROM life.wrong WHERE host = '${host}' AND measure_value::bigint >= 8`;
+    const statement = `DELETE FROM labs.wrong WHERE host = '${host}' AND measure_value::bigint >= 8`;
     const { query } = cluster.member(zone);
     const taken = [[`${(2 * (ROWS - 8)) / HOSTS}`]];
     expect(await rowsOf(query, `EXPLAIN ${statement}`)).toEqual(taken);
     expect(await rowsOf(query, statement)).toEqual(taken);
     for (const each of CLUSTER_ZONES) {
-      const left = `SELECT count(*) FROM life.wrong WHERE host = '${host}'`;
+      const left = `SELECT count(*) FROM labs.wrong WHERE host = '${host}'`;
       expect(await rowsOf(cluster.member(each).query, left)).toEqual([['4']]);
     }
   });
 
   it('keeps all other rows, whatever happens to their tiles', async () => {
     await advance('1d');
-    const sql = 'SELECT host, count(*) FROM life.wrong GROUP BY host ORDER BY host';
+    const sql = 'SELECT host, count(*) FROM labs.wrong GROUP BY host ORDER BY host';
     for (const zone of CLUSTER_ZONES) {
       const rows = await rowsOf(cluster.member(zone).query, sql);
       expect(rows).toEqual([...[0, 1, 2].map((at) => [`h${at}`, '4']), ['h3', `${ROWS / 2}`]]);
@@ -75,7 +75,7 @@ describe('DELETE in a cluster', () => {
     await advance('1d');
     await write();
     // All processes that read the objects have copies of them.
-    const sum = 'SELECT count(*), approx_percentile(measure_value::bigint, 1) FROM life.people';
+    const sum = 'SELECT count(*), approx_percentile(measure_value::bigint, 1) FROM labs.people';
     const answers = () =>
       Promise.all(CLUSTER_ZONES.map((zone) => rowsOf(cluster.member(zone).query, sum)));
     await answers();
@@ -83,10 +83,10 @@ describe('DELETE in a cluster', () => {
     for (const trace of [/^file /, /^object /, /^stream /]) {
       expect(before).toContainEqual(expect.stringMatching(trace));
     }
-    const statement = `DELETE FROM life.people WHERE host = '${secret}' PERMANENTLY`;
+    const statement = `DELETE FROM labs.people WHERE host = '${secret}' PERMANENTLY`;
     expect(await rowsOf(cluster.member('b').query, statement)).toEqual([['2']]);
     for (const zone of CLUSTER_ZONES) {
-      const done = '"table":"life.people","seconds":';
+      const done = '"table":"labs.people","seconds":';
       await expect.poll(() => cluster.member(zone).log(), { timeout: 60_000 }).toContain(done);
     }
     const traces = () => tracesInCluster(cluster, secret);

@@ -48,7 +48,7 @@ describe('a tile with a high write rate', () => {
         Time: String(startMs + moment),
       }));
       await member.write.send(
-        new WriteRecordsCommand({ DatabaseName: 'life', TableName: 'wide', Records }),
+        new WriteRecordsCommand({ DatabaseName: 'labs', TableName: 'wide', Records }),
       );
     };
     /** The number of rows with the next timestamp that each owner will receive. */
@@ -61,7 +61,7 @@ describe('a tile with a high write rate', () => {
     };
     /** The tiles, side by side in space, that will take the next rows. */
     const tilesOfNext = async () => {
-      const sql = `SELECT * FROM life.wide WHERE time >= from_milliseconds(${startMs + moments})`;
+      const sql = `SELECT * FROM labs.wide WHERE time >= from_milliseconds(${startMs + moments})`;
       return Number(/(\d+) of \d+ tiles/.exec(await clocked.explain(sql))?.[1]);
     };
 
@@ -80,7 +80,7 @@ describe('a tile with a high write rate', () => {
 
     const rows = moments * MOMENT_ROWS;
     const value = 'measure_value::bigint';
-    const sql = `SELECT count(*), count(DISTINCT ${value}), min(${value}), max(${value}) FROM life.wide`;
+    const sql = `SELECT count(*), count(DISTINCT ${value}), min(${value}), max(${value}) FROM labs.wide`;
     for (const { query } of members) {
       expect(await rowsOf(query, sql)).toEqual([[rows, rows, 0, rows - 1].map(String)]);
     }
@@ -110,7 +110,7 @@ describe('a tile with a high write rate', () => {
       await clocked.write(table, Array.from({ length: full }, (_, ms) => of(ms)).flat());
       await clocked.advance('1s'); // A full tile with a high write rate is cut in time, and the upper tile is cut in space.
       await clocked.write(table, of(full));
-      const above = `SELECT count(*) FROM life.${table} WHERE time >= from_milliseconds(${now + full})`;
+      const above = `SELECT count(*) FROM labs.${table} WHERE time >= from_milliseconds(${now + full})`;
       const tiles = async (sql: string) => {
         const plan = await clocked.explain(sql);
         const [, read, all] = /: (\d+) of (\d+) tiles/.exec(plan) ?? [];
@@ -123,15 +123,15 @@ describe('a tile with a high write rate', () => {
       expect(one.read).toBeLessThanOrEqual(2); // a cut may go through the series of a host
       expect(one.all).toBe(every.all);
       expect(await clocked.rows(`${above} AND host = 'h7'`)).toEqual([['1']]);
-      expect(await clocked.rows(`SELECT count(*) FROM life.${table} WHERE host = 'h7'`)).toEqual([
+      expect(await clocked.rows(`SELECT count(*) FROM labs.${table} WHERE host = 'h7'`)).toEqual([
         [`${full + 1}`],
       ]);
       await clocked.advance('14h');
       await expect.poll(() => clocked.metric('tessera_memory_rows')).toBe(0);
-      expect(await clocked.rows(`SELECT count(*) FROM life.${table} WHERE host = 'h7'`)).toEqual([
+      expect(await clocked.rows(`SELECT count(*) FROM labs.${table} WHERE host = 'h7'`)).toEqual([
         [`${full + 1}`],
       ]);
-      const totals = `SELECT count(*), sum(measure_value::bigint) FROM life.${table}`;
+      const totals = `SELECT count(*), sum(measure_value::bigint) FROM labs.${table}`;
       const rows = `${TILE_ROWS + hosts.length}`;
       expect(await clocked.rows(totals)).toEqual([[rows, rows]]);
       if (EnforcementInRecord === 'REQUIRED') return;
@@ -140,11 +140,11 @@ describe('a tile with a high write rate', () => {
         Dimensions: [{ Name: 'site', Value: 's' }],
       };
       await clocked.write(table, [bare]);
-      expect(await clocked.rows(`SELECT site FROM life.${table} WHERE host IS NULL`)).toEqual([
+      expect(await clocked.rows(`SELECT site FROM labs.${table} WHERE host IS NULL`)).toEqual([
         ['s'],
       ]);
       await clocked.advance('14h');
-      expect(await clocked.rows(`SELECT site FROM life.${table} WHERE host IS NULL`)).toEqual([
+      expect(await clocked.rows(`SELECT site FROM labs.${table} WHERE host IS NULL`)).toEqual([
         ['s'],
       ]);
     },

@@ -33,7 +33,7 @@ describe('a materialized view in a cluster', () => {
   }
 
   async function expectCurrent(zones = CLUSTER_ZONES): Promise<void> {
-    const sql = `SELECT host, (to_milliseconds(hour) - ${firstMs}) / ${HOUR_MS}, total FROM life.hourly`;
+    const sql = `SELECT host, (to_milliseconds(hour) - ${firstMs}) / ${HOUR_MS}, total FROM labs.hourly`;
     for (const zone of zones) {
       const found = await at(zone).rows(sql);
       expect(found.map(String).sort(), zone).toEqual([...sums].map(String).sort());
@@ -66,9 +66,9 @@ describe('a materialized view in a cluster', () => {
   });
 
   it('is current on every member, before and after its backfill', async () => {
-    await at('b').rows(`CREATE MATERIALIZED VIEW life.hourly AS
+    await at('b').rows(`CREATE MATERIALIZED VIEW labs.hourly AS
       SELECT bin(time, 1h) AS hour, host, sum(measure_value::bigint) AS total
-      FROM life.meters GROUP BY 1, 2`);
+      FROM labs.meters GROUP BY 1, 2`);
     await expectCurrent();
     await settle();
     expect(await total(REFRESHED)).toBeGreaterThanOrEqual(HOURS);
@@ -80,7 +80,7 @@ describe('a materialized view in a cluster', () => {
     await write(zone, [['h0', hour * HOUR_MS + 1, 1000]]);
     await expectCurrent();
     const startMs = firstMs + (hour + 3) * HOUR_MS;
-    await at(zone).rows(`DELETE FROM life.meters WHERE host = 'h1'
+    await at(zone).rows(`DELETE FROM labs.meters WHERE host = 'h1'
       AND time >= from_milliseconds(${startMs}) AND time < from_milliseconds(${startMs + HOUR_MS})`);
     sums.delete(`h1,${hour + 3}`);
     await expectCurrent();
@@ -109,7 +109,7 @@ describe('a materialized view in a cluster', () => {
 
   it('outlives the rows of its source', async () => {
     for (const by of ['5d', '11m']) await advance(by);
-    expect(await at('c').rows('SELECT count(*) FROM life.meters')).toEqual([['0']]);
+    expect(await at('c').rows('SELECT count(*) FROM labs.meters')).toEqual([['0']]);
     await expectCurrent();
     expect(await total('tessera_view_refresh_failures_total')).toBe(0);
   });

@@ -58,7 +58,7 @@ test('a backup resumes after a store outage, and can be restored', async () => {
     const restore = ['backup', 'restore', target, '--into', into];
     expect((await runCommand(restore, changed)).stderr).toBe('');
     const restored = await startTessera({ dataDir: into });
-    const rows = clockedServerOf(restored).rows('SELECT host FROM life.kept ORDER BY host');
+    const rows = clockedServerOf(restored).rows('SELECT host FROM labs.kept ORDER BY host');
     await expect(rows).resolves.toEqual([['a'], ['b']]);
     await restored.stop();
   } finally {
