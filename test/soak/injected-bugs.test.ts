@@ -61,7 +61,11 @@ const DETECTIONS: Readonly<Record<BugName, Detection>> = {
   'erasure-skips-objects': { steps: 10, mutates: true, violation: /is logged as erased, but/ },
   'statement-not-idempotent': { steps: 6, mutates: true, violation: /rows are changed|wrong rows/ },
   'early-ack': { steps: 30, faults: [KILL, 'streams change their leaders'], violation: LOST_ROWS },
-  'unconfirmed-owner': { steps: 40, faults: [CUT, PAUSE], violation: LOST_ROWS },
+  'unconfirmed-owner': {
+    steps: 40,
+    faults: ['an owner is replaced unawares'],
+    violation: LOST_ROWS,
+  },
   'wal-overtrimmed': { steps: 30, faults: [KILL, HOURS], violation: /malformed entry/ },
   'unfenced-wal': { steps: 40, faults: [PAUSE], violation: LOST_ROWS },
   'replica-skips-entry': { steps: 30, faults: [PAUSE, CUT], violation: LOST_ROWS },

@@ -61,6 +61,7 @@ export class CellFaults {
       [3, 'a WAL append fails', () => this.#failAppends()],
       [4, 'the store times out', () => this.#disturbStore('timeoutOneIn', 'time out')],
       [4, 'the store responds late', () => this.#disturbStore('lateOneIn', 'get a late response')],
+      [0, 'an owner is replaced unawares', () => this.#overlook()],
     ];
     const unknown = only?.find((name) => !all.some(([, known]) => known === name));
     if (unknown !== undefined) {
@@ -149,6 +150,16 @@ export class CellFaults {
     const other = others[this.#random.integer(others.length)]!;
     this.#cell.ground.network.cut(one, other);
     return `${one} is cut off from ${other}`;
+  }
+
+  /**
+   * The member loses its shards, and only their WALs can tell it so. A real connection would not lose
+   * all heartbeats and still carry requests, so this happens only in runs that name it.
+   */
+  #overlook(): string {
+    const { network } = this.#cell.ground;
+    network.overlooked = nameOf(this.#anyZone);
+    return `${network.overlooked} sends no heartbeats, and gets no new metadata unless it asks`;
   }
 
   #change(): string {

@@ -183,6 +183,10 @@ export class NatsClient implements FollowedLogs {
     });
   }
 
+  get isOverlooked(): boolean {
+    return this.#options.ground.network.overlooked === this.#options.name;
+  }
+
   /** Like ask(), but throws NatsSilent if there is no response in time. */
   askOrTimeOut<T>(what: string, work: () => T, stream: Stream): Promise<T> {
     return new Promise((resolve, reject) => {
@@ -299,6 +303,7 @@ class MetadataStream implements GuardedLog {
 
   async *follow(): AsyncGenerator<number> {
     for await (const { index } of this.#follower.entries(this.#end as LogIndex)) {
+      while (this.#client.isOverlooked) await this.#client.ask(() => {});
       this.#end = Math.max(this.#end, index + 1);
       yield this.#end;
     }

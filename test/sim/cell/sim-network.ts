@@ -54,6 +54,8 @@ export class SimNetwork {
    * instead of groups, and do not learn its log positions or its role. Nor does it learn theirs.
    */
   older: string | undefined;
+  /** The heartbeats of this member are lost, and its subscription to the metadata stalls. */
+  overlooked: string | undefined;
   /** The maximum processing time of a request by node, as with a slow disk. */
   readonly #slowMs = new Map<string, number>();
 
@@ -75,6 +77,7 @@ export class SimNetwork {
   /** Restores all connections and their normal latency. */
   heal(): void {
     this.#cuts.clear();
+    this.overlooked = undefined;
     this.#slowMs.clear();
   }
 
@@ -112,7 +115,7 @@ export class SimNetwork {
 
   /** Heartbeats are broadcast through the NATS servers, and are not resent. */
   beat(from: string, sent: Heartbeat): void {
-    if (this.isCut(from, 'nats')) return;
+    if (this.isCut(from, 'nats') || from === this.overlooked) return;
     const { partsFormat: _, applied: __, ...status } = withoutRole(sent).status;
     const heartbeat = from === this.older ? { ...sent, status } : sent;
     const delayMs = this.#delayMs();
