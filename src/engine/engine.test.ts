@@ -48,6 +48,12 @@ describe('Engine.run()', () => {
     await stream.close();
   });
 
+  test('plans one aggregation for all grouping sets', async () => {
+    const sql = 'SELECT count(*) FROM range(9) t(i) GROUP BY GROUPING SETS (i % 2, i % 3, i % 4)';
+    const plan = await readRows(engine, `EXPLAIN (FORMAT json) ${sql}`);
+    expect(String(plan).match(/GROUP_BY/g)).toHaveLength(1);
+  });
+
   test('reads scalars, NULLs, short and long texts beyond ASCII', async () => {
     const rows = await readRows(
       engine,

@@ -12,6 +12,8 @@
  *   validate_external_file_cache  Files are never changed, so cached ones need not be checked.
  *   common_subexpressions         This optimizer computes what TRY, COALESCE or CASE contain twice
  *                                 for all rows, and so fails in rows that do not need it.
+ *   grouping_sets                 This optimizer takes cubic time in the number of sets, and cannot
+ *                                 be interrupted.
  *   max_expression_depth          Our own limits on nesting apply first, with messages for users.
  *   autoinstall, autoload         No extension is ever downloaded.
  *   enable_external_access        SQL has no network, and only files in allowed_directories.
@@ -83,7 +85,7 @@ function settings(options: EngineOptions): readonly string[] {
     `SET GLOBAL parquet_metadata_cache = ${cachesFiles}`,
     `SET GLOBAL enable_external_file_cache = ${cachesFiles}`,
     `SET GLOBAL validate_external_file_cache = 'NO_VALIDATION'`,
-    `SET GLOBAL disabled_optimizers = 'common_subexpressions'`,
+    `SET GLOBAL disabled_optimizers = 'common_subexpressions,grouping_sets'`,
     // DuckDB would compare all pairs of rows if it estimates that the left side is small.
     `SET GLOBAL asof_loop_join_threshold = 0`,
     `SET GLOBAL max_expression_depth = ${ENGINE_EXPRESSION_DEPTH_MAX}`,
