@@ -19,7 +19,7 @@ import { StoredNumbers } from './exact-numbers.ts';
 import { checkMutationCondition } from './long-conditions.ts';
 import type { ColumnRef, SchemaLookup, TableRef, TableSchema } from './schema-lookup.ts';
 import { sameName } from './scope.ts';
-import { anyWithin, expressionsOf, subqueryOf, walk } from './tree.ts';
+import { anyWithin, expressionsOf, isVolatileCall, subqueryOf, walk } from './tree.ts';
 import type { Column, ColumnId, ComputedColumn, Expression, Relation } from './typed.ts';
 import { displayType } from './types.ts';
 
@@ -177,8 +177,7 @@ function checkDimensions(
   }
   const perRow = new Set<ColumnId>();
   const varies = (each: Expression): boolean =>
-    (each.kind === 'column' && perRow.has(each.column)) ||
-    (each.kind === 'call' && each.overload.volatility === 'volatile');
+    (each.kind === 'column' && perRow.has(each.column)) || isVolatileCall(each);
   walk(query.relation, {
     relation(each) {
       for (const { column, source } of each.kind === 'scan' ? each.columns : []) {

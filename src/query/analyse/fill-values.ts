@@ -11,7 +11,7 @@ import { columnExpression, type Environment } from './environment.ts';
 import { analysisError } from './errors.ts';
 import { analyseExpression } from './expression.ts';
 import { operation } from './operators.ts';
-import { anyWithin, subqueryOf } from './tree.ts';
+import { anyWithin, isVolatileCall, subqueryOf } from './tree.ts';
 import type { Column, Expression, Frame, Relation, WindowCall } from './typed.ts';
 import { BOOLEAN, DOUBLE, displayType } from './types.ts';
 
@@ -34,10 +34,7 @@ const FRAMES = {
 export function isConstant(expression: Expression): boolean {
   return !anyWithin(
     expression,
-    (each) =>
-      each.kind === 'column' ||
-      subqueryOf(each) !== undefined ||
-      (each.kind === 'call' && each.overload.volatility === 'volatile'),
+    (each) => each.kind === 'column' || subqueryOf(each) !== undefined || isVolatileCall(each),
   );
 }
 

@@ -125,6 +125,11 @@ export function anyWithin(
   return operandsOf(expression).some((operand) => anyWithin(operand, predicate));
 }
 
+/** Whether the expression itself is a call whose result may differ each time. */
+export function isVolatileCall(expression: Expression): boolean {
+  return expression.kind === 'call' && expression.overload.volatility === 'volatile';
+}
+
 // --- relations ---
 
 /** The same relation with other inputs. `expression` maps the expressions that it evaluates. */

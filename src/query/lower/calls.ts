@@ -8,6 +8,8 @@
 import { assert, assertDefined } from '../../base/assert.ts';
 import { type AggregatePart, constantsFor } from '../analyse/functions/overload.ts';
 import { bound, raise } from '../analyse/functions/sql-text.ts';
+import { structuralKey } from '../analyse/structural-key.ts';
+import { anyWithin, isVolatileCall } from '../analyse/tree.ts';
 import type {
   AggregateCall,
   Expression,
@@ -44,8 +46,9 @@ type Call = Omit<AggregateCall, 'filter'> & { readonly filter?: Expression };
 function assembled(call: Call, context: ExpressionContext, over: string): string {
   const { lower } = call.overload;
   assert(lower.kind === 'aggregate-sql', `${call.overload.name} is an aggregate`);
-  const { parts, finish } = lower.call(...argumentsOf(call, context));
-  const texts = parts.map((part) => `${partText(part, call, context)}${over}`);
+  const [args, types, constants] = argumentsOf(call, context);
+  const { parts, finish } = lower.call(args, types, constants);
+  const texts = parts.map((part) => `${partText(part, call, args, context)}${over}`);
   const text = finish ? finish(texts) : (texts[0] ?? '');
   // DuckDB forgets the result type of a finishing function that is passed a NULL literal.
   const isUntyped = finish !== undefined && call.arguments.some(isWrittenNull);
@@ -58,13 +61,24 @@ function argumentsOf(
   context: ExpressionContext,
 ) {
   const types = { arguments: args.map(({ type }) => type), result: column.type, distinct };
-  const texts = args.map((each) => expressionText(each, context));
+  const texts = args.map((each) => {
+    const text = expressionText(each, context);
+    // The order of a DISTINCT aggregate repeats its argument, which must then have the same value.
+    return distinct && anyWithin(each, isVolatileCall) ? context.hoist(text) : text;
+  });
   return [texts, types, constantsFor(overload, context.constants)] as const;
 }
 
-function partText(part: AggregatePart, call: Call, context: ExpressionContext): string {
+function partText(
+  part: AggregatePart,
+  call: Call,
+  args: readonly string[],
+  context: ExpressionContext,
+): string {
   const orders = call.orderBy.flatMap((key) => {
-    const text = expressionText(key.expression, context);
+    const isKey = (each: Expression) => structuralKey(each) === structuralKey(key.expression);
+    const argument = call.distinct ? args[call.arguments.findIndex(isKey)] : undefined;
+    const text = argument ?? expressionText(key.expression, context);
     return isConstant(text) ? [] : [`${text}${directionText(key)}`];
   });
   // An aggregate of several values at once, such as a list of rows, is ordered by the whole value

@@ -83,6 +83,15 @@ describe('queries', () => {
       ],
     ],
     ['SELECT count(*) FROM db.cpu GROUP BY GROUPING SETS ((), ())', [[5n], [5n]]],
+    ['SELECT approx_percentile(DISTINCT random(), 2, 0.5) < 1 FROM db.cpu', [[true]]],
+    [
+      'SELECT a = array_sort(a) FROM (SELECT array_agg(DISTINCT random() ORDER BY random()) AS a FROM db.cpu)',
+      [[true]],
+    ],
+    [
+      'SELECT array_agg(DISTINCT code + (SELECT 1) ORDER BY code + (SELECT 1) DESC) FROM db.status',
+      [[[4n, 3n, 2n]]],
+    ],
     [
       'SELECT host FROM db.cpu GROUP BY host HAVING avg(measure_value::double) > 1 ORDER BY avg(measure_value::double) DESC',
       [[null], ['a'], ['b']],
