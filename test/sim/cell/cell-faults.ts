@@ -153,8 +153,8 @@ export class CellFaults {
   }
 
   /**
-   * The member loses its shards, and only their WALs can tell it so. A real connection would not lose
-   * all heartbeats and still carry requests, so this happens only in runs that name it.
+   * The member loses its shards, and only their WALs can tell it so. A real connection would not
+   * lose all heartbeats and still carry requests, so this happens only in runs that name it.
    */
   #overlook(): string {
     const { network } = this.#cell.ground;
