@@ -29,14 +29,14 @@ test.each(readdirSync(FIXTURES))('%s is restored and continued', async (name) =>
     const args = ['--backup', target, '--backup-key', passphrase, '--backup-keep', '99999d'];
     const server = await startTessera({ dataDir: `${root}/${directory}`, args });
     onTestFinished(() => server.kill());
-    return clockedServerOf(server);
+    return clockedServerOf(server, 'life');
   };
 
   const restored = await backup(['restore', '--into', `${root}/restored`]);
   expect(restored.stdout, restored.stderr).toContain('1 table, 5 rows');
   const [, at = ''] = /time +(\S+)/.exec(restored.stdout) ?? [];
   const copy = await serve('restored');
-  expect(await copy.rows('SELECT sum(measure_value::bigint) FROM labs.rows')).toEqual([['15']]);
+  expect(await copy.rows('SELECT sum(measure_value::bigint) FROM life.rows')).toEqual([['15']]);
   expect(await copy.server.stop()).toBe(0);
 
   const original = await serve('data');

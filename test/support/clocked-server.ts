@@ -70,7 +70,7 @@ export async function createDatabase(server: Tessera): Promise<void> {
 }
 
 /** Wraps a server that already has the manual clock and the database. */
-export function clockedServerOf(server: Tessera): ClockedServer {
+export function clockedServerOf(server: Tessera, database = DATABASE): ClockedServer {
   const rows: ClockedServer['rows'] = (sql) => rowsOf(server.query, sql);
   return {
     server,
@@ -83,19 +83,19 @@ export function clockedServerOf(server: Tessera): ClockedServer {
     },
     async createTable(table, input = {}) {
       await server.write.send(
-        new CreateTableCommand({ DatabaseName: DATABASE, TableName: table, ...input }),
+        new CreateTableCommand({ DatabaseName: database, TableName: table, ...input }),
       );
     },
     async updateTable(table, input) {
       await server.write.send(
-        new UpdateTableCommand({ DatabaseName: DATABASE, TableName: table, ...input }),
+        new UpdateTableCommand({ DatabaseName: database, TableName: table, ...input }),
       );
     },
     async write(table, records) {
       for (let from = 0; from < records.length; from += RECORDS_PER_WRITE_MAX) {
         await server.write.send(
           new WriteRecordsCommand({
-            DatabaseName: DATABASE,
+            DatabaseName: database,
             TableName: table,
             Records: records.slice(from, from + RECORDS_PER_WRITE_MAX),
           }),
