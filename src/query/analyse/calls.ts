@@ -18,7 +18,7 @@ import { instantOf } from './instants.ts';
 import { condition } from './operators.ts';
 import { sortKeys } from './ordering.ts';
 import { structuralKey } from './structural-key.ts';
-import { anyWithin, isVolatileCall, subqueryOf } from './tree.ts';
+import { isConstant } from './tree.ts';
 import type { Expression, ExpressionOf, SortKey } from './typed.ts';
 import { displayType, type SqlType, UNKNOWN, VARCHAR } from './types.ts';
 import { windowSpecification } from './windows.ts';
@@ -173,12 +173,7 @@ function valueCount(name: string, argumentCount: number): number {
 
 function rejectVariableParameters(node: ast.Call, name: string, args: readonly Expression[]): void {
   for (const [at, argument] of args.entries()) {
-    if (at < valueCount(name, args.length)) continue;
-    const varies = anyWithin(
-      argument,
-      (each) => each.kind === 'column' || isVolatileCall(each) || subqueryOf(each) !== undefined,
-    );
-    if (!varies) continue;
+    if (at < valueCount(name, args.length) || isConstant(argument)) continue;
     throw analysisError(node.at, `Argument ${at + 1} of ${name} must be a constant`);
   }
 }

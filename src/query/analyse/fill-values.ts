@@ -11,7 +11,7 @@ import { columnExpression, type Environment } from './environment.ts';
 import { analysisError } from './errors.ts';
 import { analyseExpression } from './expression.ts';
 import { operation } from './operators.ts';
-import { anyWithin, isVolatileCall, subqueryOf } from './tree.ts';
+import { isConstant } from './tree.ts';
 import type { Column, Expression, Frame, Relation, WindowCall } from './typed.ts';
 import { BOOLEAN, DOUBLE, displayType } from './types.ts';
 
@@ -29,14 +29,6 @@ const FRAMES = {
   last_value: { unit: 'rows', start: { kind: 'unbounded-preceding' }, end: CURRENT },
   first_value: { unit: 'rows', start: CURRENT, end: { kind: 'unbounded-following' } },
 } satisfies Record<string, Frame>;
-
-/** Whether an expression has the same value wherever the statement evaluates it. */
-export function isConstant(expression: Expression): boolean {
-  return !anyWithin(
-    expression,
-    (each) => each.kind === 'column' || subqueryOf(each) !== undefined || isVolatileCall(each),
-  );
-}
 
 /** Returns the relation with a further column for each value, in which the gaps are filled. */
 export function withFilledValues(

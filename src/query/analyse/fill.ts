@@ -24,13 +24,13 @@ import { comparisonsIn, conjunctsOf } from './conditions.ts';
 import { columnExpression, type Environment, type QueryScope } from './environment.ts';
 import { analysisError } from './errors.ts';
 import { analyseExpression } from './expression.ts';
-import { isConstant, withFilledValues } from './fill-values.ts';
+import { withFilledValues } from './fill-values.ts';
 import { FILL_BINS } from './functions/bin.ts';
 import type { Grouped, GroupedRows, Written } from './grouping.ts';
 import { operation } from './operators.ts';
 import { isCorrelated, outerColumns } from './outer-columns.ts';
 import { structuralKey } from './structural-key.ts';
-import { mapInputs, mapOperands, refersTo, subqueryOf } from './tree.ts';
+import { isConstant, mapInputs, mapOperands, refersTo, subqueryOf } from './tree.ts';
 import type {
   AggregateCall,
   Column,

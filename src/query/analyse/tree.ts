@@ -130,6 +130,14 @@ export function isVolatileCall(expression: Expression): boolean {
   return expression.kind === 'call' && expression.overload.volatility === 'volatile';
 }
 
+/** Whether an expression has the same value wherever the statement evaluates it. */
+export function isConstant(expression: Expression): boolean {
+  return !anyWithin(
+    expression,
+    (each) => each.kind === 'column' || subqueryOf(each) !== undefined || isVolatileCall(each),
+  );
+}
+
 // --- relations ---
 
 /** The same relation with other inputs. `expression` maps the expressions that it evaluates. */
