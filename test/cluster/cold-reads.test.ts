@@ -2,7 +2,7 @@
 import { setTimeout } from 'node:timers/promises';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { ColdMember, DAY_MS, SILENT_DEVICE, tagsOf } from '../support/cold-member.ts';
-import { bytesOf, roundTripsOf } from '../support/distant-store.ts';
+import { bytesOf, roundTripsOf, type StoreRead } from '../support/distant-store.ts';
 import { newS3Account } from '../support/s3-server.ts';
 
 const HISTORY = { devices: 100, readings: 3000, stepMs: DAY_MS / 48 };
@@ -38,21 +38,23 @@ beforeEach(async () => {
   await member.restart();
 }, 120_000);
 
-/** Returns the reads of indexed objects. Scanning the others takes one further round trip. */
-function takeLookups() {
-  const all = member.store.take();
-  const lookups = all.filter(({ path }) => !unindexed.some((key) => path.endsWith(key)));
-  expect(roundTripsOf(all)).toBeLessThanOrEqual(roundTripsOf(lookups) + 1);
-  return lookups;
-}
+const isLookup = ({ path }: StoreRead) => !unindexed.some((key) => path.endsWith(key));
+const objectsOf = (reads: readonly StoreRead[]) => new Set(reads.map(({ path }) => path)).size;
 
 test('lookups take two round trips, and a silent device one more for each wave', async () => {
   member.store.isInLockstep = true;
   member.store.latencyMs = 700;
+  // Scanning the objects without an index takes one further round trip.
+  const takeLookups = () => {
+    const all = member.store.take();
+    const lookups = all.filter(isLookup);
+    expect(roundTripsOf(all)).toBeLessThanOrEqual(roundTripsOf(lookups) + 1);
+    return lookups;
+  };
   const sites = "SELECT DISTINCT device FROM lab.hosts WHERE site = 'site7' ORDER BY 1";
   expect(await member.sql(newestOf('d0077'))).toEqual([['2999']]);
   const newest = takeLookups();
-  expect([roundTripsOf(newest), new Set(newest.map(({ path }) => path)).size]).toEqual([2, 1]);
+  expect([roundTripsOf(newest), objectsOf(newest)]).toEqual([2, 1]);
   expect(await member.sql(newestOf(SILENT_DEVICE))).toEqual([['9']]);
   expect(roundTripsOf(takeLookups())).toBeLessThanOrEqual(3);
   await member.restart();
@@ -64,7 +66,7 @@ test('objects with the same series are asked only once which series they have', 
   const asked = async (sql: string) => {
     await member.restart();
     const rows = await member.sql(sql);
-    return { rows, objects: new Set(takeLookups().map(({ path }) => path)).size };
+    return { rows, objects: objectsOf(member.store.take().filter(isLookup)) };
   };
   const newestRow = `SELECT step FROM lab.hosts WHERE device = '${SILENT_DEVICE}' ORDER BY time DESC LIMIT 1`;
   expect(await asked(newestRow)).toEqual({ rows: [['9']], objects: 2 });
@@ -144,7 +146,7 @@ test('a late row is checked and sealed without the measures of other objects', a
   await member.write(`hosts,${tagsOf(77)} step=-1i ${member.endMs - 30 * DAY_MS + 1}`);
   await member.advance(3_600_000);
   const reads = member.store.take();
-  expect(new Set(reads.map(({ path }) => path)).size).toBe(1);
+  expect(objectsOf(reads)).toBe(1);
   expect(bytesOf(reads) / tableBytes).toBeLessThan(0.04);
   const count = "SELECT count(*), min(step) FROM lab.hosts WHERE device = 'd0077'";
   expect(await member.sql(count)).toEqual([['3001', '-1']]);
