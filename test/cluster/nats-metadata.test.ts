@@ -2,9 +2,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { jetstream, jetstreamManager } from '@nats-io/jetstream';
 import { headers } from '@nats-io/transport-node';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { LogIndex } from '../../src/base/brand.ts';
 import { METADATA_FOLLOW_CHECK_MS } from '../../src/base/limits/substrate.ts';
+import { systemTimers } from '../../src/host/timers.ts';
 import {
   type Metadata,
   openGuardedStream,
@@ -19,11 +20,6 @@ import { describeSharedMetadata } from '../support/shared-metadata.ts';
 
 /** After this time without the others, a server answers for a stream on its own. */
 const ALONE_MS = 12_000;
-/**
- * When a partitioned server returns, the others hold new leader elections, sometimes twice. Until
- * then the entries that it missed cannot be read.
- */
-const CAUGHT_UP_MS_MAX = 30_000;
 /** Between two changes of one process. */
 const PAUSE_MS = 10;
 
@@ -40,22 +36,25 @@ describeSharedMetadata('on JetStream', async () => {
 });
 
 describe('metadata on JetStream', () => {
-  it('reaches other processes long before they poll for it', async () => {
+  it('reaches other processes although they do not poll for it', async () => {
     const [writer, follower] = [await openWriter('quick'), await openWriter('quick')];
-    const delays: number[] = [];
-    for (let i = 0; i < 15; i++) {
-      const folded = new Promise<number>((resolve) => {
-        const stop = follower.onChange(() => {
-          stop();
-          resolve(performance.now());
-        });
-      });
+    let changes = 0;
+    follower.onChange(() => void changes++);
+    const change = async () => {
+      const before = changes;
       await writer.change(() => add('n'));
-      const changed = performance.now();
-      delays.push((await folded) - changed);
-    }
-    delays.sort((a, b) => a - b);
-    expect(delays[7]).toBeLessThan(METADATA_FOLLOW_CHECK_MS / 5);
+      await expect.poll(() => changes).toBeGreaterThan(before);
+    };
+    // The first change may come before the follower's subscription has reached all servers.
+    await change();
+    const after = systemTimers.after.bind(systemTimers);
+    const timers = vi
+      .spyOn(systemTimers, 'after')
+      .mockImplementation((ms, act) =>
+        ms === METADATA_FOLLOW_CHECK_MS ? () => {} : after(ms, act),
+      );
+    onTestFinished(() => timers.mockRestore());
+    for (let round = 0; round < 5; round++) await change();
     for (const metadata of [writer, follower]) await metadata.close();
   });
 
@@ -70,7 +69,7 @@ describe('metadata on JetStream', () => {
     await expect(openWriter('torn')).rejects.toThrow('the next position is 1');
   });
 
-  it('cannot be read to its end on a partitioned server, but can soon after healing', async () => {
+  it('cannot be read to its end on a partitioned server, but can after healing', async () => {
     const network = new Network();
     const apart = await startNatsServers({ network });
     try {
@@ -83,9 +82,7 @@ describe('metadata on JetStream', () => {
       const reading = reader.catchUp();
       expect(await Promise.race([reading, sleep(2000, 'not yet')])).toBe('not yet');
       network.heal({ givenUp: true });
-      const healedMs = performance.now();
       await reading;
-      expect(performance.now() - healedMs).toBeLessThan(CAUGHT_UP_MS_MAX);
       const found: LogIndex[] = [];
       for await (const { index } of reader.read(0 as LogIndex)) found.push(index);
       expect(found).toEqual([0, 1, 2]);

@@ -11,10 +11,10 @@ import { join } from 'node:path';
 import { pipeline } from 'node:stream';
 import { QueryCommand } from '@aws-sdk/client-timestream-query';
 import { CreateDatabaseCommand } from '@aws-sdk/client-timestream-write';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { NATS_START_MS_MAX } from '../../src/base/limits/substrate.ts';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { findNatsServer, spawnNats, waitForNats } from '../../src/cli/cluster/nats-server.ts';
 import { freePorts } from '../../src/cli/processes/free-ports.ts';
+import { systemClock } from '../../src/host/clock.ts';
 import { nodeDisk } from '../../src/host/node-disk.ts';
 import { systemRandom } from '../../src/host/random.ts';
 import { systemTimers } from '../../src/host/timers.ts';
@@ -159,11 +159,12 @@ describe('a NATS server with TLS and users', () => {
     ['with a token', { login: { token: 'x' } }, /rejected nats-password, which is sent as a token/],
     ['without a login', { login: {} }, /requires authentication; set nats-user and nats-password/],
   ])('is unusable %s, which is reported immediately', async (_, security, sentence) => {
-    const begunMs = performance.now();
+    // While the clock stands still, a client that waits for its deadline never gives up.
+    const clock = vi.spyOn(systemClock, 'elapsedMs').mockReturnValue(systemClock.elapsedMs());
+    onTestFinished(() => clock.mockRestore());
     const refusal = await connectTo(server, security).catch((error: Error) => error.message);
     expect(refusal).toMatch(sentence);
     expect(refusal).toContain(`the NATS server at ${server.address} `);
-    expect(performance.now() - begunMs).toBeLessThan(NATS_START_MS_MAX / 2);
   });
 });
 

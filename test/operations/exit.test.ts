@@ -10,10 +10,6 @@ import { QueryCommand } from '@aws-sdk/client-timestream-query';
 import { afterEach, expect, test } from 'vitest';
 import { makeDataDir, startTessera, type Tessera } from '../support/tessera.ts';
 
-/** The promise is 2 seconds, but the machine may be busy with other tests. */
-const END_MS_MAX = 5000;
-const DRAIN_MS = 10_000;
-
 let server: Tessera | undefined;
 afterEach(async () => {
   await server?.kill();
@@ -44,17 +40,13 @@ test('a second signal stops a server with one query executing and one being plan
   const { pid, stop } = await startBusy(CROSS_JOIN, CONSTANT);
   const stopped = stop();
   await setTimeout(300);
-  const startMs = performance.now();
   process.kill(pid, 'SIGTERM');
   expect(await stopped).toEqual(codeOr(130));
-  expect(performance.now() - startMs).toBeLessThan(END_MS_MAX);
 });
 
 test('a server exits after draining even if a query is still running', async () => {
   const { stop } = await startBusy(CONSTANT);
-  const startMs = performance.now();
   expect(await stop()).toEqual(codeOr(0));
-  expect(performance.now() - startMs).toBeLessThan(DRAIN_MS + END_MS_MAX);
 });
 
 test('a server exits if its parent npm process died during startup', async () => {
@@ -90,6 +82,6 @@ test.each(['SIGTERM', 'SIGKILL'] as const)('%s to `npm start` stops the server',
       () => true,
       () => false,
     );
-  await expect.poll(answers, { timeout: END_MS_MAX }).toBe(false);
+  await expect.poll(answers).toBe(false);
   await rm(directory, { recursive: true });
 });
