@@ -50,7 +50,7 @@ const RUNS = [
   'overload --seconds 8 --over 5',
 ];
 /** The tables that an earlier run has loaded, perhaps with another build. */
-const LOADED = /^(?:meters-200000x64|promql-100000-60)$/;
+const LOADED = /^(?:meters-200000x64|promql-100000-60|metrics-history-833)$/;
 
 await Harness.run(async (harness) => {
   const keep = resolve(textFlag('keep') ?? harness.directory);
