@@ -3,6 +3,7 @@
  * campaigns have too few rows to be sampled, and too few strings to fill a block of groups.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { inTurns } from '../harness/scale.ts';
 import { seededRandom } from '../support/seeded-random.ts';
 import { testSeed } from '../support/test-seed.ts';
 import { Database, type Executor } from './database.ts';
@@ -93,6 +94,8 @@ const QUERIES = [
   "SELECT count(*) FROM $ WHERE service IN (SELECT service FROM $ WHERE trace = 'trace 4')",
 ];
 
+const nextQueries = inTurns(QUERIES, 2);
+
 /** Each state finds the ordinals that the earlier ones have cached. */
 describe.each([
   ['in hot tiles', () => write(0, 60_000)],
@@ -102,7 +105,7 @@ describe.each([
 ])('strings %s', (_, change) => {
   beforeAll(change);
 
-  test.each(QUERIES)('%s', async (sql) => {
+  test.each(nextQueries())('%s', async (sql) => {
     expect(await compare(sql)).toBe(true);
   });
 

@@ -4,6 +4,7 @@
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { OBJECT_ROW_GROUP_ROWS } from '../../src/magnetic/api.ts';
+import { inTurns } from '../harness/scale.ts';
 import { seededRandom } from '../support/seeded-random.ts';
 import { testSeed } from '../support/test-seed.ts';
 import { Database, type Executor } from './database.ts';
@@ -139,6 +140,8 @@ const STATES = {
   'with late rows': writeLateRows,
 };
 
+const [nextQueries, nextSearches] = [inTurns(QUERIES, 4), inTurns(SEARCHES, 2)];
+
 describe.each(Object.entries(STATES))('an object %s', (state, enter) => {
   const needsCache = enter === writeManyLateRows;
   beforeAll(async () => {
@@ -148,12 +151,12 @@ describe.each(Object.entries(STATES))('an object %s', (state, enter) => {
     expect(object?.base !== undefined).toBe(state !== 'as sealed' && !needsCache);
   });
 
-  test.each(QUERIES)('%s', async (sql) => {
+  test.each(nextQueries())('%s', async (sql) => {
     if (!needsCache) expect(await compare(sql)).toMatch(/Tile kernel 1:.*file_kernels/);
     expect(await compare(sql, 'columns')).toMatch(/Tile kernel 1:.*column_cache/);
   });
 
-  test.each(SEARCHES)('%s', async (sql) => {
+  test.each(nextSearches())('%s', async (sql) => {
     const [ofFiles, ofColumns] = [await compare(sql), await compare(sql, 'columns')];
     if (state === 'with late rows') return;
     // The newest or oldest rows of long series use the object cache, which these executors lack.

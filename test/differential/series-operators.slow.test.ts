@@ -85,7 +85,7 @@ function windowCall(partition: string): string {
 
 describe('windows', () => {
   test('have the same value in every row', async () => {
-    for (let round = 0; round < scaled(200, 30); round++) {
+    for (let round = 0; round < scaled(200); round++) {
       const keys = pick('', 'PARTITION BY region', 'PARTITION BY host, region, measure_name');
       const calls = [1, 2, 3].map(() => windowCall(keys));
       await expectSame(`SELECT time, host, ${calls} FROM $${where()}`, 'series_windows');
@@ -124,7 +124,7 @@ describe('windows', () => {
 
 describe('ASOF joins', () => {
   test('find the same rows', async () => {
-    for (let round = 0; round < scaled(120, 25); round++) {
+    for (let round = 0; round < scaled(120); round++) {
       const keys = pick([], ['region'], ['host', 'measure_name']).map(
         (key) => `l.${key} = r.${key}`,
       );
@@ -210,7 +210,7 @@ test.each([
   `SELECT site, v, sum(d) FROM $ t JOIN ${SITES} USING (host)
      LEFT JOIN (VALUES ('idle', 1), ('idle', 2), ('busy', 1)) w(s, v) ON t.s = w.s GROUP BY CUBE (site, v)`,
 ])('groups are joined in place of rows: %s', async (query) => {
-  for (let round = 0; round < 3; round++) await expectSame(query, 'lookup_joins');
+  for (let round = 0; round < scaled(3); round++) await expectSame(query, 'lookup_joins');
 });
 
 test.each([

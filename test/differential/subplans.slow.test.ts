@@ -100,7 +100,7 @@ test.each(QUERIES)('%s', async (query) => {
     executors: ['workers'],
     takes: ['subplans'],
   });
-  for (let round = 0; round < scaled(12, 2); round++) {
+  for (let round = 0; round < scaled(10); round++) {
     const executors = ['workers', 'workers-forced'] as const;
     await expectReferenceResult(database, on(query, random.pick(LAYOUTS)), { executors });
   }

@@ -1,7 +1,7 @@
 /** Compares queries on tables with traits, and on calendar views, with the reference mode. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { TableSchema, type TableTraits } from '../../src/catalog/api.ts';
-import { scaled } from '../harness/scale.ts';
+import { inTurns } from '../harness/scale.ts';
 import { expectReferenceResult } from './compare.ts';
 import { Database, EXECUTORS } from './database.ts';
 
@@ -57,12 +57,10 @@ beforeAll(async () => {
 });
 afterAll(() => database.close());
 
-let turn = 0;
+const nextExecutors = inTurns(EXECUTORS, 5);
 
-/** In a run that is scaled down, the executors take turns. */
 async function expectSame(sql: string, reference = sql): Promise<void> {
-  const length = scaled(EXECUTORS.length, 3);
-  const executors = Array.from({ length }, () => EXECUTORS[turn++ % EXECUTORS.length]!);
+  const executors = nextExecutors();
   await expectReferenceResult(database, sql, { reference, executors, isOrdered: true });
 }
 

@@ -1,5 +1,6 @@
 /** Tests ORDER BY a measure or the time with LIMIT against the reference mode, on every layout. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { inTurns } from '../harness/scale.ts';
 import { Database, EXECUTORS } from './database.ts';
 import { datasetOf } from './dataset.ts';
 import { LAYOUTS, loadLayouts } from './layouts.ts';
@@ -24,6 +25,8 @@ const LIMITS = [
   'LIMIT 2',
 ];
 
+const nextLayouts = inTurns(LAYOUTS, DIRECTIONS.length);
+
 /** `huge` has NaN and infinities, and `big` has integers that a double cannot tell apart. */
 test.each(['d', 'huge', 'n', 'big', 'ts', 'time'].map((key, at) => [key, at] as const))(
   'the first rows by %s are those of the reference',
@@ -36,7 +39,7 @@ test.each(['d', 'huge', 'n', 'big', 'ts', 'time'].map((key, at) => [key, at] as 
         ORDER BY ${key} ${direction}, time ${LIMITS[turn % LIMITS.length]}`;
       const expected = await database.query(`/*+ NO_FAST_PATHS */ ${sqlOf('hot')}`);
       expect(expected).toHaveProperty('rows');
-      for (const [at, layout] of LAYOUTS.entries()) {
+      for (const [at, layout] of nextLayouts().entries()) {
         const executor = EXECUTORS[(turn + at) % EXECUTORS.length];
         const actual = await database.query(sqlOf(layout), executor);
         expect(actual, `${sqlOf(layout)}, ${executor}`).toEqual(expected);

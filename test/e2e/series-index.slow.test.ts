@@ -1,6 +1,7 @@
 /** Queries of a fleet read only their series, and return what a scan of all objects returns. */
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { inTurns } from '../harness/scale.ts';
 import { type ClockedServer, startClockedServer } from '../support/clocked-server.ts';
 
 const METERS = 6000;
@@ -45,6 +46,8 @@ const QUERIES = [
   "SELECT DISTINCT meter FROM labs.fleet WHERE feeder = 'f200'",
 ];
 
+const nextQueries = inTurns(QUERIES, 2);
+
 describe.each([
   ['local files', []],
   ['a remote store', ['--in-memory', '--disk-cache-limit', '16M']],
@@ -66,7 +69,7 @@ describe.each([
     expect(found).toEqual(await sorted(`/*+ NO_FAST_PATHS */ ${sql}`));
   }
 
-  test.each(QUERIES)('%s', async (sql) => {
+  test.each(nextQueries())('%s', async (sql) => {
     expect(await clocked.explain(sql)).toMatch(/Fast paths: .*series_index/);
     await expectSameAsScan(sql);
   });

@@ -27,6 +27,8 @@ export const MINIMAL_ENVIRONMENT = {
   no_proxy: NO_PROXY.join(),
   npm_config_offline: 'true',
   npm_config_update_notifier: 'false',
+  // Container images often set this, and Python would then compile its clients at every start.
+  PYTHONDONTWRITEBYTECODE: '',
 } as const;
 
 /** Lets npm reach its registry. */

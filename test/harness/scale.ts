@@ -10,3 +10,14 @@ export const testScale = Number(testSetting('TESSERA_TEST_SCALE') ?? 1);
 export function scaled(full: number, least = 1): number {
   return Math.max(Math.min(least, full), Math.ceil(full * testScale));
 }
+
+/**
+ * Returns a function that selects the cases for the next round of a test. A full run has all cases in
+ * every round. One that is scaled down has them take turns, so each occurs in any `rounds` rounds
+ * that follow each other.
+ */
+export function inTurns<T>(cases: readonly T[], rounds: number): () => readonly T[] {
+  const length = scaled(cases.length, Math.ceil(cases.length / rounds));
+  let turn = 0;
+  return () => Array.from({ length }, () => cases[turn++ % cases.length]!);
+}

@@ -22,12 +22,14 @@ export interface NatsCheck {
   run(options?: Partial<Target> & { readonly recoverySeconds?: number }): Promise<Verdict>;
 }
 
+/** A concurrent test passes the `onTestFinished` of its context. */
 export async function natsCheck(
   target: Target & { readonly tools: 'curl' | 'busybox' },
+  onFinished = onTestFinished,
 ): Promise<NatsCheck> {
   const { tools } = target;
   const directory = await mkdtemp(join(tmpdir(), 'tessera-nats-check-'));
-  onTestFinished(() => rm(directory, { recursive: true }));
+  onFinished(() => rm(directory, { recursive: true }));
   if (tools === 'busybox') {
     const program = (await run('sh', ['-c', 'command -v busybox'])).stdout.trim();
     for (const name of APPLETS) await symlink(program, join(directory, name));
