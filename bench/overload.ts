@@ -42,6 +42,7 @@ const FIELDS = 10;
 const ROWS_PER_SERIES = 10;
 const START_MS = Date.now() - 3_600_000;
 const CONNECTIONS = 16;
+const QUERIED_ROWS = 64_000;
 
 interface Kind {
   readonly name: string;
@@ -110,13 +111,21 @@ async function withServer<T>(
     await server.call('CreateTable', { DatabaseName: 'bench', TableName: 'cpu' });
     const sendersOf = ({ sender }: Kind) =>
       Array.from({ length: CONNECTIONS }, (_, at) => sender(at));
-    if (kind.name === 'queries') await best(server, sendersOf(records()), 2);
+    if (kind.name === 'queries') await loadTable(server, sendersOf(records()));
     await best(server, sendersOf(kind), 2);
     return await work(server, sendersOf(kind));
   } finally {
     await server.stop('SIGKILL');
     rmSync(dataDir, { recursive: true, force: true });
   }
+}
+
+/** Every server gets the same rows, because the cost of a query depends on their number. */
+async function loadTable({ port }: BenchServer, senders: readonly Sender[]): Promise<void> {
+  const connection = await Connection.open(port);
+  for (let at = 0; at < QUERIED_ROWS / RECORDS_PER_REQUEST; at++)
+    await connection.send(senders[at % senders.length]!.next());
+  connection.close();
 }
 
 function withClients<T>(
