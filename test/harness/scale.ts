@@ -12,9 +12,9 @@ export function scaled(full: number, least = 1): number {
 }
 
 /**
- * Returns a function that selects the cases for the next round of a test. A full run has all cases in
- * every round. One that is scaled down has them take turns, so each occurs in any `rounds` rounds
- * that follow each other.
+ * Returns a function that selects the cases for the next round of a test. A full run has all cases
+ * in every round. One that is scaled down has them take turns, so each occurs in any `rounds`
+ * consecutive rounds.
  */
 export function inTurns<T>(cases: readonly T[], rounds: number): () => readonly T[] {
   const length = scaled(cases.length, Math.ceil(cases.length / rounds));
