@@ -2,8 +2,8 @@
  * The test projects. CONTRIBUTING.md describes the tiers that they form. The directory and the suffix
  * of a file decide its project, and test/tidy/projects.test.ts checks that each has exactly one.
  *
- * All but `unit` and `sim` run the built program, so they need `npm run build` first, which
- * `npm test` does.
+ * All but `unit`, `sim` and `differential` run the built program, so they need `npm run build`
+ * first, which `npm test` does.
  */
 import { availableParallelism } from 'node:os';
 import { defineConfig, type ViteUserConfig } from 'vitest/config';
@@ -57,9 +57,13 @@ export default defineConfig({
       ...tiers('server', ['test/{e2e,sql,wire,crash,fuzz}'], {
         globalSetup: 'test/harness/shared-server.ts',
       }),
-      ...tiers('sim', ['test/{sim,differential,backup}'], {
+      ...tiers('sim', ['test/{sim,backup}'], {
         include: [HEAP],
+        // The simulation of a cell replaces functions of Node.js for the life of its process.
         isolate: true,
+        setupFiles: ['test/support/fixed-cases.ts'],
+      }),
+      ...tiers('differential', ['test/differential'], {
         setupFiles: ['test/support/fixed-cases.ts'],
       }),
       ...tiers('unit', ['{src,console}', 'test/{tidy,harness}'], {
@@ -68,7 +72,6 @@ export default defineConfig({
       }),
       project('integration', {
         include: ['test/{clients,console,linux,operations,package,slow,stores}/**/*.test.ts'],
-        isolate: true,
         globalSetup: 'test/harness/shared-server.ts',
         // The first run downloads and compiles clients.
         testTimeout: 900_000,

@@ -16,7 +16,7 @@ import { runVitest } from './tests/vitest.mjs';
 const { prepare, root } = createRequire(import.meta.url)('./prepare.cjs');
 
 /** The tests of the project `cluster` take no seed. */
-const PROJECTS = ['unit', 'sim', 'server', '*-slow', 'integration', 'soak'].map(
+const PROJECTS = ['unit', 'sim', 'differential', 'server', '*-slow', 'integration', 'soak'].map(
   (name) => `--project=${name}`,
 );
 
@@ -35,7 +35,7 @@ if (!(minutes > 0) || !Number.isSafeInteger(firstSeed) || chosen.some((n) => !na
 }
 
 prepare();
-providePrograms();
+await providePrograms();
 if (values.trino !== undefined) process.env.TESSERA_TRINO_URL = values.trino;
 if (process.env.TESSERA_TRINO_URL === undefined) {
   console.log('No --trino URL was given, so query results are not compared with Trino.');

@@ -41,7 +41,7 @@ if (!(Number(values.scale) > 0)) {
 }
 
 prepare();
-if (tiers.includes('2')) providePrograms();
+if (tiers.includes('2')) await providePrograms();
 const checks = tiers.includes('1') ? await runSteps(STEPS) : [];
 const files = [];
 for (const projects of tiers.flatMap((tier) => TIERS[tier])) {

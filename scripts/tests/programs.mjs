@@ -2,7 +2,7 @@
  * Provides the third-party programs of the second tier and the soak, and says what it installs.
  * Cluster benchmarks and screenshots need them too: `node scripts/tests/programs.mjs`.
  */
-import { spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, rmSync, symlinkSync } from 'node:fs';
 import { delimiter, join, resolve } from 'node:path';
 
@@ -34,11 +34,12 @@ const LOCK_WAIT_SECONDS = 120;
 const STEP_MS_MAX = 900_000;
 
 /** Exits with instructions if a program is missing that this user cannot install. */
-export function providePrograms() {
+export async function providePrograms() {
   const missing = Object.keys(DEBIAN_PACKAGES).filter((name) => !existsSync(DEBIAN_PACKAGES[name]));
-  installDebianPackages(missing);
+  const installing = installDebianPackages(missing);
+  const [recommended] = await Promise.all([recommendedNats(), installing]);
   const link = join(TOOLS, 'bin', 'nats-server');
-  const nats = natsServer();
+  const nats = recommended ?? (await installedNats());
   mkdirSync(join(TOOLS, 'bin'), { recursive: true });
   rmSync(link, { force: true });
   symlinkSync(nats, link);
@@ -51,30 +52,34 @@ export function providePrograms() {
   );
 }
 
-function natsServer() {
+/** Returns the server that NATS_SERVER names, or else the recommended one if it can be built. */
+async function recommendedNats() {
   if (process.env.NATS_SERVER) return resolve(process.env.NATS_SERVER);
   const GOBIN = join(TOOLS, `nats-${NATS_VERSION}`);
   const built = join(GOBIN, 'nats-server');
   if (!existsSync(built) && find('go')) {
     console.log(`tessera: building nats-server ${NATS_VERSION} into ${GOBIN} …`);
     const module = `github.com/nats-io/nats-server/v2@${NATS_VERSION}`;
-    run('go', ['install', module], { GOBIN, CGO_ENABLED: '0' });
+    await run('go', ['install', '-ldflags=-s', module], { GOBIN, CGO_ENABLED: '0', GOGC: '400' });
   }
-  if (existsSync(built)) return built;
+  return existsSync(built) ? built : undefined;
+}
+
+async function installedNats() {
   console.log(`tessera: nats-server ${NATS_VERSION} cannot be built; NATS_SERVER can name one`);
-  if (!find('nats-server')) installDebianPackages(['nats-server']);
+  if (!find('nats-server')) await installDebianPackages(['nats-server']);
   return find('nats-server');
 }
 
-function installDebianPackages(names) {
+async function installDebianPackages(names) {
   if (names.length === 0) return;
   const byHand = `sudo apt-get install --no-install-recommends ${names.join(' ')}`;
   if (process.getuid?.() !== 0 || !find('apt-get')) {
     fail(`these tests need Debian packages. Install them with:\n  ${byHand}`);
   }
   console.log(`tessera: installing Debian packages, with their dependencies: ${names.join(', ')}`);
-  apt('update');
-  if (!apt('install', ...names)) fail(`the installation has failed. Try:\n  ${byHand}`);
+  await apt('update');
+  if (!(await apt('install', ...names))) fail(`the installation has failed. Try:\n  ${byHand}`);
 }
 
 function apt(...args) {
@@ -88,7 +93,11 @@ function apt(...args) {
 function run(program, args, variables) {
   const env = { ...process.env, ...variables };
   const options = { env, stdio: ['ignore', 'ignore', 'inherit'], timeout: STEP_MS_MAX };
-  return spawnSync(program, args, options).status === 0;
+  return new Promise((resolve) => {
+    spawn(program, args, options)
+      .on('error', () => resolve(false))
+      .on('exit', (status) => resolve(status === 0));
+  });
 }
 
 function find(name) {
@@ -101,4 +110,4 @@ function fail(message) {
   process.exit(1);
 }
 
-if (import.meta.filename === process.argv[1]) providePrograms();
+if (import.meta.filename === process.argv[1]) await providePrograms();

@@ -6,9 +6,9 @@
  * and they leave too little of two cores for other tests to meet their time limits.
  */
 export const TIERS = {
-  1: [['unit', 'sim', 'server']],
+  1: [['unit', 'sim', 'differential', 'server']],
   2: [
-    ['unit-slow', 'sim-slow', 'server-slow', 'integration'],
+    ['unit-slow', 'sim-slow', 'differential-slow', 'server-slow', 'integration'],
     ['cluster', 'soak'],
   ],
 };

@@ -13,12 +13,12 @@ import {
 } from '../promql/client.ts';
 import { RandomMetrics } from '../promql/random-queries.ts';
 import { startClockedServer } from '../support/clocked-server.ts';
-import { installed, runInstaller } from '../support/installed-tools.ts';
+import { installed, QUICK_GO_BUILD, runInstaller } from '../support/installed-tools.ts';
 import type { SentSeries } from '../support/messages.ts';
 
 const ENGINE = 'github.com/prometheus/prometheus/promql@v0.314.0';
 const SEED = Number(process.env['PROMQL_SEED'] ?? 1);
-const QUERIES = Number(process.env['PROMQL_QUERIES'] ?? scaled(1500, 450));
+const QUERIES = Number(process.env['PROMQL_QUERIES'] ?? scaled(1500));
 const START = 1_767_225_600;
 
 function expectedOf(all: readonly SentSeries[], queries: readonly Query[]): ApiResponse[] {
@@ -32,7 +32,7 @@ function expectedOf(all: readonly SentSeries[], queries: readonly Query[]): ApiR
   }));
   const program = resolve('test/clients/programs/promql-engine.go');
   const options = { input: JSON.stringify({ series, queries }), maxBuffer: 2 ** 30 };
-  const output = execFileSync('go', ['-C', directory, 'run', program], options);
+  const output = execFileSync('go', ['-C', directory, 'run', ...QUICK_GO_BUILD, program], options);
   return `${output}`
     .trim()
     .split('\n')

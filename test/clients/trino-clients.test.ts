@@ -7,6 +7,7 @@ import {
   installed,
   npmPackages,
   pythonPackages,
+  QUICK_GO_BUILD,
   runInstaller,
 } from '../support/installed-tools.ts';
 import { sharedTessera } from '../support/shared-tessera.ts';
@@ -64,6 +65,7 @@ test('Go', needs('go'), () => {
     '-C',
     directory,
     'run',
+    ...QUICK_GO_BUILD,
     resolve('test', 'clients', 'programs', 'trino-client.go'),
     address,
   ]);

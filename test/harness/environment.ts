@@ -29,6 +29,10 @@ export const MINIMAL_ENVIRONMENT = {
   npm_config_update_notifier: 'false',
   // Container images often set this, and Python would then compile its clients at every start.
   PYTHONDONTWRITEBYTECODE: '',
+  // Go keeps separate builds with and without cgo, and nats-server is built without it.
+  CGO_ENABLED: '0',
+  // Java clients end before the optimizing compiler and the parallel collector pay off.
+  JDK_JAVA_OPTIONS: '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC',
 } as const;
 
 /** Lets npm reach its registry. */

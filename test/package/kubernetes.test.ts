@@ -7,7 +7,7 @@ import { describe, expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { environmentName, OPTIONS } from '../../src/host/config/options.ts';
 import { needs } from '../harness/needs.ts';
-import { installed, runInstaller } from '../support/installed-tools.ts';
+import { installed, QUICK_GO_BUILD, runInstaller } from '../support/installed-tools.ts';
 
 const KUSTOMIZE = 'sigs.k8s.io/kustomize/kustomize/v5@v5.8.2';
 
@@ -31,7 +31,7 @@ interface Pod extends Named {
 
 function renderedPods(components: string): readonly Pod[] {
   const tools = installed([KUSTOMIZE], (target) =>
-    runInstaller('env', `GOBIN=${target}`, 'CGO_ENABLED=0', 'go', 'install', KUSTOMIZE),
+    runInstaller('env', `GOBIN=${target}`, 'go', 'install', ...QUICK_GO_BUILD, KUSTOMIZE),
   );
   const directory = mkdtempSync(join(tmpdir(), 'tessera-deploy-'));
   cpSync('deploy', directory, { recursive: true });

@@ -5,6 +5,15 @@ import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path';
 import { NPM_ONLINE, TOOLS } from '../harness/environment.ts';
 
+/** It installs Python packages with a fraction of the CPU time that pip takes. */
+const UV = 'uv==0.14.0';
+
+/**
+ * Arguments of `go run` and `go install` for programs that take longer to compile than to run. The
+ * standard library stays optimized, because the build of nats-server has already cached it.
+ */
+export const QUICK_GO_BUILD = ['-gcflags=all=-N -l -dwarf=false', '-gcflags=std=', '-ldflags=-s'];
+
 /**
  * Returns the directory that `install` has filled for these contents. It appears atomically and is
  * never replaced, so concurrent callers cannot disturb each other.
@@ -38,11 +47,13 @@ export function runInstaller(program: string, ...args: readonly string[]): void 
 
 /** Returns the variables that let Python see the packages. */
 export function pythonPackages(packages: readonly string[]): NodeJS.ProcessEnv {
-  // Python compiles the few modules that a test imports when it first does so.
-  const pip = ['-m', 'pip', 'install', '--quiet', '--no-compile', '--no-warn-conflicts'];
-  const directory = installed(['pip', ...packages], (target) =>
-    runInstaller('python3', ...pip, '--target', target, ...packages),
-  );
+  const directory = installed(['pip', ...packages], (target) => {
+    const installer = installed([UV], (into) =>
+      runInstaller('python3', '-m', 'pip', 'install', '--quiet', '--target', into, UV),
+    );
+    const install = ['pip', 'install', '--quiet', '--python', 'python3', '--no-python-downloads'];
+    runInstaller(join(installer, 'bin', 'uv'), ...install, '--target', target, ...packages);
+  });
   return { PYTHONPATH: directory };
 }
 

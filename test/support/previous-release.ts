@@ -9,6 +9,17 @@ export const PREVIOUS_RELEASE = { version: '0.5.0', commit: '1c53dffc' } as cons
 /** The last release for which `--compatible-with` holds features back. */
 export const RELEASE_BEFORE_RETILING = { version: '0.4.0', commit: '2676a7c1' } as const;
 
+/** These are most of a release's packages by size, and its build needs none of them. */
+const TEST_PACKAGES = [
+  '@biomejs/biome',
+  'dependency-cruiser',
+  'knip',
+  'playwright-core',
+  'typescript-native',
+  'vitest',
+  'wabt',
+];
+
 export function hasReleasedCommit(): boolean {
   return (
     spawnSync('git', ['cat-file', '-e', `${RELEASE_BEFORE_RETILING.commit}^{commit}`]).status === 0
@@ -27,7 +38,18 @@ export function previousProgram({
     const archive = join(sources, 'sources.tar');
     execFileSync('git', ['archive', '--output', archive, commit, ':!test', ':!docs']);
     execFileSync('tar', ['-xf', archive, '-C', sources]);
-    runInstaller('npm', 'ci', '--silent', '--prefer-offline', '--prefix', sources);
+    const unused = TEST_PACKAGES.map((name) => `devDependencies.${name}`);
+    execFileSync('npm', ['pkg', 'delete', ...unused], { cwd: sources });
+    runInstaller(
+      'npm',
+      'ci',
+      '--silent',
+      '--prefer-offline',
+      '--ignore-scripts',
+      '--prefix',
+      sources,
+    );
+    execFileSync(process.execPath, [join(sources, 'scripts', 'build.mjs')], { cwd: sources });
     for (const part of ['bin', 'dist', 'package.json', 'node_modules/@duckdb']) {
       cpSync(join(sources, part), join(target, part), { recursive: true });
     }
