@@ -2,6 +2,7 @@
  * Reads the results of /v1/query with pyarrow, pandas, polars, DuckDB and curl, and compares their
  * values with the JSON results of the same statements.
  */
+
 import { execFile } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -11,6 +12,7 @@ import { type Datum, paginateQuery, type Type } from '@aws-sdk/client-timestream
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { needs } from '../harness/needs.ts';
+import { scaled } from '../harness/scale.ts';
 import { pythonPackages } from '../support/installed-tools.ts';
 import { FAILS_LATE, fetchResult, writeLines } from '../support/result-call.ts';
 import { sharedTessera } from '../support/shared-tessera.ts';
@@ -157,7 +159,7 @@ describe('Arrow and Parquet readers', needs('python'), () => {
 
   test('get the same values as JSON clients', async () => {
     const lists = fc.sample(fc.array(expression, { minLength: 2, maxLength: 5 }), {
-      numRuns: 25,
+      numRuns: scaled(25),
       seed: testSeed,
     });
     await expectSameAsJson([

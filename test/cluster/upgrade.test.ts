@@ -6,6 +6,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
 import { needs } from '../harness/needs.ts';
+import { scaled } from '../harness/scale.ts';
 import { clockedServerOf, createDatabase, retention } from '../support/clocked-server.ts';
 import { CLUSTER_ZONES, startCommonParts } from '../support/cluster.ts';
 import type { Zone } from '../support/nats-servers.ts';
@@ -17,12 +18,12 @@ import { Traffic } from './traffic.ts';
 
 const { version } = JSON.parse(readFileSync('package.json', 'utf8'));
 /** With small tiles, both versions cut and seal tiles that the other one reads. */
-const FLAGS = ['--shards', '3', '--tile-rows', '500'];
+const FLAGS = ['--shards', '3', '--tile-rows', `${scaled(500, 150)}`];
 const TABLES = [
   ...Object.entries(PROTOCOLS).map(([table, protocol]) => ({ table, protocol })),
   { table: 'late', ageMs: 7 * 3_600_000 },
 ];
-const ROWS_PER_STAGE = 600;
+const ROWS_PER_STAGE = scaled(600, 180);
 const SLOW = { timeout: 90_000 };
 
 test('a rolling upgrade from the previous release loses no row', needs('history'), async () => {

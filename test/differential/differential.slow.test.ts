@@ -6,11 +6,12 @@
 import { expect, test } from 'vitest';
 import { FAST_PATHS } from '../../src/base/fast-paths.ts';
 import { testSetting } from '../harness/environment.ts';
-import { scaled } from '../harness/scale.ts';
+import { inTurns, scaled } from '../harness/scale.ts';
 import { testSeed } from '../support/test-seed.ts';
 import { runCampaign } from './campaign.ts';
 import { DATASET_KINDS } from './dataset.ts';
 import { expectNoDifference } from './expectations.ts';
+import { LAYOUTS } from './layouts.ts';
 
 /** The queries for each dataset. */
 const QUERIES = 160;
@@ -22,8 +23,10 @@ test('every path returns the expected result, and every fast path is taken', {
   timeout,
 }, async () => {
   const taken = new Set<string>();
+  const nextLayouts = inTurns(LAYOUTS.slice(1), DATASET_KINDS);
   for (let kind = 0; kind < DATASET_KINDS; kind++) {
-    const report = await runCampaign({ seed: testSeed * DATASET_KINDS + kind, queries });
+    const loaded = ['hot', ...nextLayouts()] as const;
+    const report = await runCampaign({ seed: testSeed * DATASET_KINDS + kind, queries, loaded });
     expectNoDifference(report);
     for (const path of report.fastPaths.keys()) taken.add(path);
   }

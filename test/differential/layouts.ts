@@ -2,6 +2,7 @@
  * Stores the same rows in several tables, each of which has another history. A query has to return
  * the same result from all of them.
  */
+
 import { insertRecord } from '../../src/catalog/api.ts';
 import {
   BatchWriter,
@@ -12,6 +13,8 @@ import {
   typeCode,
 } from '../../src/ingest/api.ts';
 import { type Tile, UNSPLIT } from '../../src/tiles/api.ts';
+import type { Random } from '../fuzz/random.ts';
+import { scaled } from '../harness/scale.ts';
 import { ACCOUNT } from '../support/new-catalog.ts';
 import type { Database } from './database.ts';
 import {
@@ -361,6 +364,14 @@ const HISTORIES = {
 /** The name of a layout is also that of its table in the database `iot`. */
 export type Layout = keyof typeof HISTORIES;
 export const LAYOUTS = Object.keys(HISTORIES) as readonly Layout[];
+
+/** Returns this run's share of the layouts: `hot`, and others that the test's seed selects. */
+export function someLayouts(random: Random): readonly Layout[] {
+  const layouts = [...LAYOUTS];
+  while (layouts.length > scaled(LAYOUTS.length, 5))
+    layouts.splice(1 + random.below(layouts.length - 1), 1);
+  return layouts;
+}
 
 export async function loadLayouts(
   database: Database,

@@ -10,18 +10,19 @@ import { testSeed } from '../support/test-seed.ts';
 import { expectReferenceResult } from './compare.ts';
 import { Database, EXECUTORS } from './database.ts';
 import { datasetOf } from './dataset.ts';
-import { LAYOUTS, loadLayouts } from './layouts.ts';
+import { loadLayouts, someLayouts } from './layouts.ts';
 
 let database: Database;
 const dataset = datasetOf(0);
 const random = new Random(testSeed);
+const layouts = someLayouts(random);
 const pick = <T>(...choices: readonly T[]): T => choices[random.below(choices.length)]!;
 const span = (share: number) => `${Math.round(dataset.spanMs * share)}ms`;
 const at = (spans: number) => `from_milliseconds(${dataset.startMs + dataset.spanMs * spans})`;
 
 beforeAll(async () => {
   database = await Database.open();
-  await loadLayouts(database, dataset);
+  await loadLayouts(database, dataset, layouts);
   // Each time is in several series, and each of the objects has later rows than the one before.
   const retention = { memoryHours: 720, magneticDays: 365 };
   await database.world.catalog.own.createTable({ database: 'iot', table: 'ties', retention });
@@ -48,7 +49,7 @@ async function expectSame(
   path: FastPath | undefined,
   mayFail = false,
 ): Promise<void> {
-  const sql = text.replaceAll('$', () => `iot.${pick(...LAYOUTS)}`);
+  const sql = text.replaceAll('$', () => `iot.${pick(...layouts)}`);
   await expectReferenceResult(database, sql, {
     executors: [pick(...EXECUTORS), pick('default', 'workers')],
     mayFail,

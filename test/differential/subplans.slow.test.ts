@@ -9,11 +9,12 @@ import { testSeed } from '../support/test-seed.ts';
 import { expectReferenceResult } from './compare.ts';
 import { Database, WORKER_DIED } from './database.ts';
 import { datasetOf } from './dataset.ts';
-import { LAYOUTS, loadLayouts } from './layouts.ts';
+import { loadLayouts, someLayouts } from './layouts.ts';
 
 let database: Database;
 const dataset = datasetOf(0);
 const random = new Random(testSeed);
+const layouts = someLayouts(random);
 
 /** Too many to be listed. UTF-8 and UTF-16 order some differently, and some differ very late. */
 function deviceOf(at: number): string {
@@ -41,7 +42,7 @@ async function writeFleet(from: number, until: number, version: number): Promise
 
 beforeAll(async () => {
   database = await Database.open();
-  await loadLayouts(database, dataset);
+  await loadLayouts(database, dataset, layouts);
   const retention = { memoryHours: 720, magneticDays: 365 };
   await database.world.catalog.own.createTable({ database: 'iot', table: 'fleet', retention });
   for (let from = 0; from < 3600; from += 1200) {
@@ -102,7 +103,7 @@ test.each(QUERIES)('%s', async (query) => {
   });
   for (let round = 0; round < scaled(10); round++) {
     const executors = ['workers', 'workers-forced'] as const;
-    await expectReferenceResult(database, on(query, random.pick(LAYOUTS)), { executors });
+    await expectReferenceResult(database, on(query, random.pick(layouts)), { executors });
   }
 });
 
@@ -113,7 +114,7 @@ test('workers without caches filter their files in SQL, with the same results', 
   });
   const query =
     'SELECT region, count(*), sum(n), avg(d), max_by(time, time) FROM $ WHERE d > 11 GROUP BY 1';
-  for (const layout of ['fleet', ...LAYOUTS])
+  for (const layout of ['fleet', ...layouts])
     await expectReferenceResult(database, on(query, layout), { executors: ['workers-forced'] });
 });
 

@@ -1,6 +1,8 @@
 /** Nobody sees, copies, restores or builds on the rows of a statement that has not committed. */
+
 import { rm } from 'node:fs/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { scaled } from '../harness/scale.ts';
 import { loadTable, rowCount } from '../support/iceberg-client.ts';
 import { beginStatement, STALLING } from '../support/open-statements.ts';
 import { rowsOf } from '../support/rows.ts';
@@ -161,6 +163,7 @@ test('a deadlock has one victim, and appends have none', async () => {
 test('an UPDATE of an old row succeeds beside a stream of INSERTs, and changes all or none of each', async () => {
   await rows(`CREATE TABLE plant.busy ${READINGS}`);
   await rows("INSERT INTO plant.busy VALUES (ago(30d), 'old', 0)");
+  const rounds = scaled(5, 2);
   let isDone = false;
   const writers = ['a', 'b', 'c'].map(async (writer) => {
     for (let at = 0; !isDone; at++) {
@@ -169,7 +172,7 @@ test('an UPDATE of an old row succeeds beside a stream of INSERTs, and changes a
     }
   });
   try {
-    for (let round = 1; round <= 5; round++) {
+    for (let round = 1; round <= rounds; round++) {
       expect(Number(await value('UPDATE plant.busy SET v = v + 1 WHERE true')) % 50).toBe(1);
       const partial = `SELECT host FROM plant.busy WHERE host <> 'old'
         GROUP BY 1 HAVING count(*) <> 50 OR min(v) <> max(v)`;
@@ -179,5 +182,5 @@ test('an UPDATE of an old row succeeds beside a stream of INSERTs, and changes a
     isDone = true;
     await Promise.all(writers);
   }
-  expect(await value("SELECT v FROM plant.busy WHERE host = 'old'")).toBe('5');
+  expect(await value("SELECT v FROM plant.busy WHERE host = 'old'")).toBe(`${rounds}`);
 });

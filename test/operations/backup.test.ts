@@ -280,7 +280,7 @@ test('a one-off backup of a running server is consistent as of one point in time
   const file = 'buckets/reports/december.csv';
   await mkdir(`${writing.server.dataDir}/buckets/reports`, { recursive: true });
   await writeFile(`${writing.server.dataDir}/${file}`, 'pump,north');
-  for (let copy = 0; copy < 3; copy++) {
+  for (let copy = 0; copy < scaled(3, 2); copy++) {
     await expect.poll(() => count).toBeGreaterThan(copy * 100);
     const before = count;
     const { dataDir } = writing.server;

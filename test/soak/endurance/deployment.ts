@@ -2,11 +2,13 @@
  * A single server or a cluster, with a backup, request threads and a clock that the run moves. The
  * cluster also has workers, and a store that is 30 ms away.
  */
+
 import { execFile } from 'node:child_process';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { paginateListObjectsV2, S3Client } from '@aws-sdk/client-s3';
 import { sumOf } from '../../../src/base/arithmetic.ts';
+import { scaled } from '../../harness/scale.ts';
 import { CLUSTER_KEY, CLUSTER_ZONES, startCluster } from '../../support/cluster.ts';
 import { DistantStore } from '../../support/distant-store.ts';
 import { newS3Account, type S3Account } from '../../support/s3-server.ts';
@@ -42,7 +44,7 @@ export type StartDeployment = (
 ) => Promise<Deployment>;
 
 /** The caches of objects are so small that they fill, because a growing cache would hide a leak. */
-const SETTINGS = '--request-threads 1 --memory-limit 2G --object-cache-limit 16M --tile-rows 4000';
+const SETTINGS = `--request-threads 1 --memory-limit 2G --object-cache-limit 16M --tile-rows ${scaled(4000, 1000)}`;
 
 const WORKERS = 2;
 

@@ -1,7 +1,9 @@
 /** The ways of writing. Each fills the table of its name, and may be repeated after a failure. */
+
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { WriteRecordsCommand } from '@aws-sdk/client-timestream-write';
+import { scaled } from '../../harness/scale.ts';
 import { promqlClient } from '../../promql/client.ts';
 import { attributesOf, exportOf, gauge, postOtlp } from '../../support/otlp.ts';
 import { rowsOf } from '../../support/rows.ts';
@@ -28,7 +30,7 @@ const SINGLE = 'measure_value::double';
 export const LINES: Protocol = {
   table: 'lines',
   column: 'level',
-  devices: 4000,
+  devices: scaled(4000, 1000),
   // A window for re-tiling spans a sixteenth of this, and has to fit two tiles of a day.
   retentionDays: 44,
   rowsPerRequest: 2000,

@@ -6,7 +6,7 @@
 import fc from 'fast-check';
 import { test } from 'vitest';
 import { withDatabase } from '../../../../test/differential/database.ts';
-import { scaled } from '../../../../test/harness/scale.ts';
+import { inTurns, scaled } from '../../../../test/harness/scale.ts';
 import {
   expectSameRows,
   FIRST,
@@ -87,6 +87,8 @@ const STATEMENTS = [
   ]),
 ];
 
+const nextStatements = inTurns(STATEMENTS, 2);
+
 test('scans evaluate functions of strings as SQL does', async () => {
   await fc.assert(
     fc.asyncProperty(rows, async (all) => {
@@ -95,14 +97,14 @@ test('scans evaluate functions of strings as SQL does', async () => {
         await database.seal('sensors', { cut: false });
         await database.cacheObjects('sensors', ['divided']);
         await write(database, all.slice(100), 1);
-        for (const sql of STATEMENTS)
+        for (const sql of nextStatements())
           await expectSameRows(database, sql, { executors: ['divided'] });
         // These newer versions hide strings that the sealed rows have.
         const replaced = all
           .slice(0, 20)
           .map((row, at) => ({ ...row, cells: all[at + 50]!.cells }));
         await write(database, replaced, 2);
-        for (const sql of STATEMENTS)
+        for (const sql of nextStatements())
           await expectSameRows(database, sql, { executors: ['divided'] });
       });
     }),
