@@ -12,7 +12,7 @@ import { seededRandom } from '../support/seeded-random.ts';
 import { makeDataDir, runCommand, startTessera } from '../support/tessera.ts';
 import { testSeed } from '../support/test-seed.ts';
 
-const ARGS = ['--auth', 'none', '--tile-rows', `${scaled(5000, 1250)}`];
+const ARGS = ['--auth', 'none', '--tile-rows', '5000'];
 const KEY = { AWS_ACCESS_KEY_ID: 'unchecked', AWS_SECRET_ACCESS_KEY: 'unchecked' };
 
 test(`concurrent clients see one order (seed ${testSeed})`, { timeout: 900_000 }, async () => {
@@ -65,7 +65,7 @@ test(`concurrent clients see one order (seed ${testSeed})`, { timeout: 900_000 }
     server = await startTessera({ dataDir, args: ARGS });
   };
   await execute(site, 'CREATE SCHEMA plant');
-  const clients = new ConcurrentClients(site, { bulkRows: scaled(6000, 1500) });
+  const clients = new ConcurrentClients(site, { bulkRows: 6000 });
   for (let round = 0; round < scaled(14, 7); round++) {
     const backsUp = round % 6 === 1;
     const killing =

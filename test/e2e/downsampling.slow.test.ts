@@ -2,7 +2,7 @@
 import { rm } from 'node:fs/promises';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { readManifest } from '../../src/cli/transfer/export-manifest.ts';
-import { inTurns, scaled } from '../harness/scale.ts';
+import { scaled } from '../harness/scale.ts';
 import { differenceOf, matrixOf, promqlClient, type Query } from '../promql/client.ts';
 import { RandomMetrics } from '../promql/random-queries.ts';
 import { type ClockedServer, startClockedServer } from '../support/clocked-server.ts';
@@ -44,22 +44,19 @@ async function expectExact(queries: readonly Query[]): Promise<void> {
   }
 }
 
-const nextSelectors = inTurns(
-  ['hits_total', 'level', '{__name__="wait_bucket", le=~"2|10"}', 'steady:total'],
-  2,
-);
-
 function wholeBins(seconds: number): readonly Query[] {
-  return nextSelectors().flatMap((selector) => [
-    range(`timestamp(${selector})`, seconds),
-    ...WHOLE_BINS.split(' ').map((name, at) =>
-      range(`${name}(${selector}[${seconds * (1 + (at % 3))}s])`, seconds),
-    ),
-    range(
-      `histogram_quantile(0.9, sum by (le) (rate(${selector}[${seconds}s] offset 10m)))`,
-      seconds,
-    ),
-  ]);
+  return ['hits_total', 'level', '{__name__="wait_bucket", le=~"2|10"}', 'steady:total'].flatMap(
+    (selector) => [
+      range(`timestamp(${selector})`, seconds),
+      ...WHOLE_BINS.split(' ').map((name, at) =>
+        range(`${name}(${selector}[${seconds * (1 + (at % 3))}s])`, seconds),
+      ),
+      range(
+        `histogram_quantile(0.9, sum by (le) (rate(${selector}[${seconds}s] offset 10m)))`,
+        seconds,
+      ),
+    ],
+  );
 }
 
 beforeAll(async () => {
@@ -112,7 +109,7 @@ test('a query takes the coarsest view that gives the exact result', async () => 
 });
 
 test(`a random query is exact unless it says otherwise (seed ${testSeed})`, async () => {
-  for (let round = 0; round < scaled(2000); round++) {
+  for (let round = 0; round < scaled(2000, 200); round++) {
     const query = {
       ...random.query(),
       ...(round % 2 && { start: start + 600, end: start + 1800, step: 60 }),

@@ -1,10 +1,8 @@
 /** Primary keys, append-only and lookup tables, future times, and the limits of each protocol. */
-
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CreateTableCommand, WriteRecordsCommand } from '@aws-sdk/client-timestream-write';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { scaled } from '../harness/scale.ts';
 import { type ClockedServer, startClockedServer } from '../support/clocked-server.ts';
 import { loadTable, rowCount } from '../support/iceberg-client.ts';
 import { makeDataDir, runCommand } from '../support/tessera.ts';
@@ -164,12 +162,11 @@ describe('keys', () => {
       const sql = `INSERT INTO db.counter VALUES (1, ${v}) ON CONFLICT DO UPDATE`;
       ids.push((await run(`${sql} RETURNING mutation_id`)).split(',').at(-1)!);
     }
-    const kept = 39 - scaled(11, 3);
-    for (let v = 39; v > kept; v--) {
+    for (let v = 39; v > 28; v--) {
       expect(await run('SELECT v FROM db.counter')).toBe(`${v}`);
       await run(`UNDO IMPORT '${ids[v]}' FROM db.counter`);
     }
-    await expect(run(`UNDO IMPORT '${ids[3]}' FROM db.counter`)).rejects.toThrow(ids[kept]);
+    await expect(run(`UNDO IMPORT '${ids[3]}' FROM db.counter`)).rejects.toThrow(ids[28]);
     // Its many seals have a low priority, so they are slow beside other tests.
   }, 900_000);
 
