@@ -17,7 +17,7 @@ export function scaled(full: number, least = 1): number {
  * consecutive rounds.
  */
 export function inTurns<T>(cases: readonly T[], rounds: number): () => readonly T[] {
-  const length = scaled(cases.length, Math.ceil(cases.length / rounds));
+  const length = Math.min(cases.length, scaled(cases.length, Math.ceil(cases.length / rounds)));
   let turn = 0;
   return () => Array.from({ length }, () => cases[turn++ % cases.length]!);
 }

@@ -9,7 +9,7 @@ export const PREVIOUS_RELEASE = { version: '0.5.0', commit: '1c53dffc' } as cons
 /** The last release for which `--compatible-with` holds features back. */
 export const RELEASE_BEFORE_RETILING = { version: '0.4.0', commit: '2676a7c1' } as const;
 
-/** These are most of a release's packages by size, and its build needs none of them. */
+/** These packages are large, and the build of a release needs none of them. */
 const TEST_PACKAGES = [
   '@biomejs/biome',
   'dependency-cruiser',
