@@ -18,6 +18,12 @@ const SLOW = '{slow,property}.test.ts';
 /** These files measure the heap, which therefore must not hold the garbage of other files. */
 const HEAP = 'src/**/*.heap.test.ts';
 
+/**
+ * A poll of a server often collects its metrics or runs a query. At the default interval of 50 ms,
+ * a test that only waits would take the processor from the others.
+ */
+const SERVER_POLLS = { poll: { timeout: 20_000, interval: 250 } };
+
 function project(name: string, test: Options) {
   return { extends: true as const, test: { name, ...test } };
 }
@@ -73,6 +79,7 @@ export default defineConfig({
       project('integration', {
         include: ['test/{clients,console,linux,operations,package,slow,stores}/**/*.test.ts'],
         globalSetup: 'test/harness/shared-server.ts',
+        expect: SERVER_POLLS,
         // The first run downloads and compiles clients.
         testTimeout: 900_000,
         hookTimeout: 900_000,
@@ -81,6 +88,7 @@ export default defineConfig({
         include: ['test/cluster/**/*.test.ts'],
         isolate: true,
         globalSetup: 'test/harness/object-store.ts',
+        expect: SERVER_POLLS,
         // The first run builds earlier releases and installs clients.
         testTimeout: 900_000,
         // Each takes about half a core, and members that get no processor for half a second lose
@@ -91,7 +99,10 @@ export default defineConfig({
       project('soak', {
         include: ['test/soak/**/*.test.ts'],
         isolate: true,
-        sequence: { groupOrder: 2 },
+        expect: SERVER_POLLS,
+        // These take the workers that the last cluster tests leave idle.
+        maxWorkers: 3,
+        sequence: { groupOrder: 1 },
       }),
     ],
   },

@@ -25,7 +25,7 @@ export async function runVitest(node, args, settings = {}) {
       ...settings,
       TMPDIR: folder,
       // Hundreds of processes and their threads load the same modules.
-      NODE_COMPILE_CACHE: join(folder, 'compiled'),
+      NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE ?? join(folder, 'compiled'),
       VITEST_RESULTS_FILE: results,
     },
   });

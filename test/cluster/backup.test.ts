@@ -144,7 +144,7 @@ test('acknowledged writes are restored after a cluster loses all its disks', {
     writers: 3,
   });
   const first = await copying(members);
-  await expect.poll(timelines, { timeout: 60_000 }).toBeGreaterThan(0);
+  await expect.poll(timelines, { timeout: 60_000, interval: 1500 }).toBeGreaterThan(0);
   await expectCopiedOnce(lost, members.get('a')!, traffic);
   // Another member takes over when the backup leader is lost.
   await members.get(first)!.kill();
@@ -177,7 +177,7 @@ test('acknowledged writes are restored after a cluster loses all its disks', {
   const refused = await runCommand(into, environment);
   expect(refused.stderr).toContain('members of the cluster are running');
   // The new cluster continues with the same target, which keeps the earlier restore points.
-  await expect.poll(timelines, { timeout: 60_000 }).toBe(2);
+  await expect.poll(timelines, { timeout: 60_000, interval: 1500 }).toBe(2);
   const verified = await runCommand(['backup', 'verify', TARGET], environment);
   expect(verified.code, verified.stderr).toBe(0);
   expect(verified.stdout).toContain('unchanged since');

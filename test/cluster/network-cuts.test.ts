@@ -29,7 +29,7 @@ const CUT_MS = 2000;
  * When a partitioned NATS server returns, the others hold new leader elections. That takes up to
  * nine seconds, and longer on a busy machine.
  */
-const SETTLED = { timeout: 60_000, interval: 50 };
+const SETTLED = { timeout: 60_000, interval: 250 };
 
 /**
  * Shards that a member started to take over while it was partitioned and all others seemed lost,

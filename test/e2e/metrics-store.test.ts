@@ -61,7 +61,7 @@ test('labels without rows free their place', async () => {
   const added = () =>
     write([sample({ __name__: 'new', fresh: 'v' })]).catch(({ message }) => message);
   expect(await added()).toContain('limit of 2048 dimensions');
-  await expect.poll(added, { timeout: 60_000 }).toBeUndefined();
+  await expect.poll(added, { timeout: 60_000, interval: 500 }).toBeUndefined();
   expect(await ask('wide', 'new')).toBe('{__name__=new,fresh=v} 1');
   expect(await sql("UNDELETE FROM labs.wide WHERE measure_name = 'bad'")).toBe('31');
 }, 120_000);

@@ -27,7 +27,10 @@ test.each(readdirSync(FIXTURES))('%s is restored and continued', async (name) =>
     });
   const serve = async (directory: string) => {
     const args = ['--backup', target, '--backup-key', passphrase, '--backup-keep', '99999d'];
-    const server = await startTessera({ dataDir: `${root}/${directory}`, args });
+    const server = await startTessera({
+      dataDir: `${root}/${directory}`,
+      args: [...args, '--query-workers', '1'],
+    });
     onTestFinished(() => server.kill());
     return clockedServerOf(server, 'life');
   };

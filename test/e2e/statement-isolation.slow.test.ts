@@ -129,7 +129,7 @@ test('a view gets the rows that were sealed, and its bins refreshed, before thei
   );
   await seal('plant.viewed');
   const stale = "SELECT stale_bins FROM system.metadata.materialized_views WHERE name = 'totals'";
-  await expect.poll(() => value(stale), { timeout: 60_000 }).toBe('0');
+  await expect.poll(() => value(stale), { timeout: 60_000, interval: 250 }).toBe('0');
   expect(await value('SELECT count(*) FROM plant.totals')).toBe('0');
   await blocker.cancel();
   expect(await waiting.ended).toBe('');

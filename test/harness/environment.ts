@@ -31,6 +31,8 @@ export const MINIMAL_ENVIRONMENT = {
   PYTHONDONTWRITEBYTECODE: '',
   // Go keeps separate builds with and without cgo, and nats-server is built without it.
   CGO_ENABLED: '0',
+  // The Go compiler otherwise spends much of its time on collecting garbage.
+  GOGC: '400',
   // Java clients end before the optimizing compiler and the parallel collector pay off.
   JDK_JAVA_OPTIONS: '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC',
 } as const;

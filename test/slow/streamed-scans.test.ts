@@ -102,7 +102,8 @@ async function same<T>(work: (server: Server) => Promise<T>, objects = 3): Promi
   for (const server of servers) {
     let peak = 0;
     const timer = setInterval(() => {
-      peak = Math.max(peak, cachedBytes(server));
+      // The first cache has room for everything, and listing its many files is slow.
+      if (server !== servers[0]) peak = Math.max(peak, cachedBytes(server));
     }, 10);
     results.push(await work(server).finally(() => clearInterval(timer)));
     const largest = Math.max(...cachedSizes(servers[0]!));

@@ -7,6 +7,8 @@ import { cluster } from '../shared-cluster.ts';
 
 /** Longer than a member trusts the last response of the NATS servers. */
 const timeout = 30_000;
+/** Each poll of the doctor starts a process. */
+const RARELY = { timeout, interval: 1500 };
 
 function tells(name: string) {
   return expect.poll(() => metric(cluster.member('a').url, `tessera_cluster_${name}`), { timeout });
@@ -35,8 +37,8 @@ it('member metrics and the doctor report which zone and which NATS server is dow
   await tells('nats_server_ready{server="a"}').toBe(1);
   await tells('shards_without_owner').toBe(0);
   const told = async () => (await doctor()).stdout;
-  await expect.poll(told, { timeout }).toContain('All members of zone b are down.');
-  await expect.poll(doctor, { timeout }).toMatchObject({
+  await expect.poll(told, RARELY).toContain('All members of zone b are down.');
+  await expect.poll(doctor, RARELY).toMatchObject({
     code: 1,
     stdout: expect.stringMatching(
       /^The cluster:\n[\s\S]*NATS server b is down[\s\S]*\nmember-b[\s\S]* No other member receives its heartbeats/,
@@ -52,5 +54,5 @@ it('member metrics and the doctor report which zone and which NATS server is dow
   await tells('copies_missing').toBe(0);
   await tells('copies_behind_entries').toBe(0);
   // The versions of the NATS servers may still be too old.
-  await expect.poll(told, { timeout }).not.toMatch(/All members of zone|is down or behind|hears/);
+  await expect.poll(told, RARELY).not.toMatch(/All members of zone|is down or behind|hears/);
 });
