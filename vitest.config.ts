@@ -100,9 +100,7 @@ export default defineConfig({
         include: ['test/soak/**/*.test.ts'],
         isolate: true,
         expect: SERVER_POLLS,
-        // These take the workers that the last cluster tests leave idle.
-        maxWorkers: 3,
-        sequence: { groupOrder: 1 },
+        sequence: { groupOrder: 2 },
       }),
     ],
   },

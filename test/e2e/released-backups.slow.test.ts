@@ -27,10 +27,7 @@ test.each(readdirSync(FIXTURES))('%s is restored and continued', async (name) =>
     });
   const serve = async (directory: string) => {
     const args = ['--backup', target, '--backup-key', passphrase, '--backup-keep', '99999d'];
-    const server = await startTessera({
-      dataDir: `${root}/${directory}`,
-      args: [...args, '--query-workers', '1'],
-    });
+    const server = await startTessera({ dataDir: `${root}/${directory}`, args });
     onTestFinished(() => server.kill());
     return clockedServerOf(server, 'life');
   };

@@ -52,7 +52,7 @@ describe.each(versions)('version %s', (version) => {
     const archive = join(RELEASED, version, 'data.tar.gz');
     await promisify(execFile)('tar', ['-xzf', archive, '-C', dataDir]);
     answers = JSON.parse(await readFile(join(RELEASED, version, 'answers.json'), 'utf8'));
-    server = await startTessera({ dataDir, args: ['--auth', 'none', '--query-workers', '1'] });
+    server = await startTessera({ dataDir, args: ['--auth', 'none'] });
   });
 
   afterAll(async () => {

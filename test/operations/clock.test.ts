@@ -41,7 +41,7 @@ async function startAhead(options: {
   const preload = `--import=data:text/javascript,${encodeURIComponent(program)}`;
   const server = await startTessera({
     ...(dataDir !== undefined && { dataDir }),
-    args: ['--tile-rows', '100', '--query-workers', '1'],
+    args: ['--tile-rows', '100'],
     environment: { NODE_OPTIONS: `${process.env['NODE_OPTIONS']} ${preload}` },
   });
   servers.push(server);

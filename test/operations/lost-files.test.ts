@@ -100,10 +100,7 @@ describe('a server started with the loss accepted serves the remaining data', ()
   ])('%s', async (_, paths, rows) => {
     const dataDir = await without(...paths);
     const objects = (await filesOf(dataDir)).filter((name) => name.endsWith('.parquet'));
-    const accepted = await startClockedServer({
-      dataDir,
-      args: ['--accept-loss', '--query-workers', '1'],
-    });
+    const accepted = await startClockedServer({ dataDir, args: ['--accept-loss'] });
     const count = 'SELECT count(*) FROM labs.rows';
     if (rows === undefined) {
       await createDatabase(accepted.server);
@@ -115,7 +112,7 @@ describe('a server started with the loss accepted serves the remaining data', ()
     await accepted.write('rows', [point('new', await accepted.now(), 1)]);
     await accepted.server.stop();
 
-    const next = await startClockedServer({ dataDir, args: ['--query-workers', '1'] });
+    const next = await startClockedServer({ dataDir });
     expect(await next.rows(count)).toEqual([[String(Number(rows ?? 0) + 1)]]);
     const kept = (await filesOf(dataDir)).filter((name) => name.endsWith('.parquet'));
     expect(kept.length).toBe(objects.length);

@@ -11,16 +11,7 @@ import {
 import { FLEET_ROWS, loadFleet, objectsOfAHost, sumOfFleet } from '../support/small-fleet.ts';
 import { makeDataDir, PROGRAM, startTessera } from '../support/tessera.ts';
 
-const FLAGS = [
-  '--clock',
-  'manual',
-  '--tile-rows',
-  '1000',
-  '--resident-tiles',
-  '0',
-  '--query-workers',
-  '1',
-];
+const FLAGS = ['--clock', 'manual', '--tile-rows', '1000', '--resident-tiles', '0'];
 
 test(
   'version 0.4.0 opens what was held back, and what was re-tiled',

@@ -5,7 +5,7 @@ import { scaled } from '../../harness/scale.ts';
 import { testSeed } from '../../support/test-seed.ts';
 import { runCell } from './cell-run.ts';
 
-const steps = Number(testSetting('TESSERA_CELL_STEPS') ?? scaled(40, 10));
+const steps = Number(testSetting('TESSERA_CELL_STEPS') ?? scaled(40, 20));
 
 test(`concurrent clients see one order (seed ${testSeed}, ${steps} steps)`, {
   timeout: 600_000,

@@ -44,7 +44,7 @@ export type StartDeployment = (
 ) => Promise<Deployment>;
 
 /** The caches of objects are so small that they fill, because a growing cache would hide a leak. */
-const SETTINGS = `--request-threads 1 --memory-limit 2G --object-cache-limit 16M --tile-rows ${scaled(4000, 500)}`;
+const SETTINGS = `--request-threads 1 --memory-limit 2G --object-cache-limit 16M --tile-rows ${scaled(4000, 1000)}`;
 
 const WORKERS = 2;
 

@@ -30,7 +30,7 @@ const SINGLE = 'measure_value::double';
 export const LINES: Protocol = {
   table: 'lines',
   column: 'level',
-  devices: scaled(4000, 500),
+  devices: scaled(4000, 1000),
   // A window for re-tiling spans a sixteenth of this, and has to fit two tiles of a day.
   retentionDays: 44,
   rowsPerRequest: 2000,
@@ -69,7 +69,7 @@ export const PROTOCOLS: readonly Protocol[] = [
   {
     table: 'records',
     column: SINGLE,
-    devices: scaled(400, 100),
+    devices: 400,
     rowsPerRequest: 100,
     send({ write }, readings) {
       const Records = readings.map(({ device, timeMs, value }) => ({
