@@ -310,7 +310,7 @@ describe('the console', () => {
   });
 
   test('waits for a server that is not responding yet, then signs in', async () => {
-    const page = await open();
+    const page = await open({ isIntercepted: true });
     await page.route(/:\d+\/$/, (route) => route.abort());
     await page.reload();
     await page.getByRole('alert').getByText('is not responding').waitFor();
@@ -319,7 +319,7 @@ describe('the console', () => {
   });
 
   test('retries failed loads as soon as the server responds again', async () => {
-    const page = await open();
+    const page = await open({ isIntercepted: true });
     await page.route(/./, (route) => route.abort());
     await page.getByRole('link', { name: 'Tables' }).click();
     await page.getByRole('alert').getByText('is not responding').waitFor();
@@ -328,7 +328,7 @@ describe('the console', () => {
   });
 
   test('asks for a new key when the current one is rejected, and keeps editor contents', async () => {
-    const page = await open();
+    const page = await open({ isIntercepted: true });
     await writeSql(page, 'SELECT 1 AS kept');
     await page.route(/:\d+\/$/, (route) => {
       const headers = route.request().headers();
@@ -372,7 +372,7 @@ describe('the console', () => {
   });
 
   test('asks for a reload when an upgrade has replaced its modules', async () => {
-    const page = await open();
+    const page = await open({ isIntercepted: true });
     await page.route(/tiles-.*[.]js$/, (route) => route.fulfill({ status: 404 }));
     await page.getByRole('link', { name: 'Tiles' }).click();
     await page.getByRole('alert').getByText('The server was updated').waitFor();

@@ -21,7 +21,7 @@ const { open } = serveConsole(
 );
 
 test('finds a counter, charts its rate by its own labels, and takes PromQL', async () => {
-  const page = await open();
+  const page = await open({ isIntercepted: true });
   const options = (label: string) => page.getByLabel(label).locator('option').allTextContents();
   const lines = () => page.locator('.legend-names .line-name').allTextContents();
   await page.getByRole('button', { name: 'pumps', exact: true }).click();

@@ -5,16 +5,21 @@ import {
   CreateTableCommand,
   WriteRecordsCommand,
 } from '@aws-sdk/client-timestream-write';
-import type { Browser, BrowserContextOptions } from 'playwright-core';
+import type { Browser } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, expect } from 'vitest';
-import { type ConsolePage, openConsole, startBrowser } from '../support/browser.ts';
+import {
+  type ConsoleOptions,
+  type ConsolePage,
+  openConsole,
+  startBrowser,
+} from '../support/browser.ts';
 import { startTessera, type Tessera } from '../support/tessera.ts';
 
 export interface ServedConsole {
   server(): Tessera;
   browser(): Browser;
   /** Opens the console by the link that the server has printed, ready for typing. */
-  open(options?: BrowserContextOptions): Promise<ConsolePage>;
+  open(options?: ConsoleOptions): Promise<ConsolePage>;
 }
 
 /**

@@ -16,11 +16,19 @@ export interface ConsolePage extends Page {
   readonly complaints: string[];
 }
 
+export interface ConsoleOptions extends BrowserContextOptions {
+  /**
+   * A test that calls `page.route` needs this. If interception is switched on in a page that has
+   * loaded, the next key press can overtake it, and its request then misses the route.
+   */
+  readonly isIntercepted?: boolean;
+}
+
 /** Opens the console of a server by the link that it would print to a terminal. */
 export async function openConsole(
   browser: Browser,
   server: Pick<Tessera, 'banner'>,
-  options: BrowserContextOptions = {},
+  { isIntercepted, ...options }: ConsoleOptions = {},
 ): Promise<ConsolePage> {
   const banner = server.banner();
   const [, url = ''] = /Console\s+(\S+)\/console/.exec(banner) ?? [];
@@ -31,6 +39,7 @@ export async function openConsole(
     region,
   );
   const context = await browser.newContext({ viewport: { width: 1280, height: 800 }, ...options });
+  if (isIntercepted) await context.route('**', (route) => route.continue());
   const page = Object.assign(await context.newPage(), { complaints: [] as string[] });
   page.on('pageerror', (error) => page.complaints.push(String(error.stack)));
   page.on('console', (message) => {
