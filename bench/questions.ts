@@ -6,7 +6,7 @@
  * and even seeds metrics, unless `--table` is given. Tessera is measured by wall clock and by CPU
  * time in each state, beside a peer:
  *
- *   memory        all rows are in the memory store            ClickHouse
+ *   memory        rows stay in the memory store if they fit   ClickHouse
  *   cold          the first query after a restart             a new DuckDB instance
  *   warm          all rows are sealed, and caches are warm    ClickHouse
  *   constrained   the data is much larger than memory         DuckDB with the same memory limit
