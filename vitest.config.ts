@@ -7,6 +7,7 @@
  */
 import { availableParallelism } from 'node:os';
 import { defineConfig, type ViteUserConfig } from 'vitest/config';
+import { FileOrder } from './test/harness/file-order.ts';
 
 /** Tests often wait for servers and disks, and one worker more than cores uses these pauses. */
 const maxWorkers = Math.min(availableParallelism() + 1, 8);
@@ -46,6 +47,7 @@ export default defineConfig({
   test: {
     pool: 'forks',
     maxWorkers,
+    sequence: { sequencer: FileOrder },
     // Vite turns each use of an import into a call of a getter, which doubles the time of hot code.
     experimental: {
       viteModuleRunner: !Reflect.get(process.features, 'typescript'),
