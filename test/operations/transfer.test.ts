@@ -5,10 +5,11 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer, request } from 'node:http';
+import { createServer, request, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
 import {
@@ -17,7 +18,7 @@ import {
   type _Record as Record,
   WriteRecordsCommand,
 } from '@aws-sdk/client-timestream-write';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { rowsOf, type Value } from '../support/rows.ts';
 import { runCommand, startTessera, type Tessera } from '../support/tessera.ts';
 
@@ -180,27 +181,15 @@ describe('tessera import', () => {
   test('writes to servers without LoadColumns, such as Timestream itself', async () => {
     const refusal = '{"__type":"com.amazon.coral.service#UnknownOperationException"}';
     const asked = new Set<string>();
-    const other = createServer((incoming, answer) => {
-      const operation = String(incoming.headers['x-amz-target']).replace(/^.*\./, '');
+    const other = await startProxy((operation, answer) => {
       asked.add(operation);
-      if (operation === 'LoadColumns') {
+      if (operation === 'LoadColumns')
         answer.writeHead(404, { 'content-type': 'application/x-amz-json-1.0' }).end(refusal);
-        return;
-      }
-      const { headers } = incoming;
-      const forwarded = request(server.url, { method: 'POST', headers }, (given) => {
-        answer.writeHead(given.statusCode ?? 500, given.headers);
-        given.pipe(answer);
-      });
-      incoming.pipe(forwarded);
     });
-    await once(other.listen(0, '127.0.0.1'), 'listening');
-    const { port } = other.address() as AddressInfo;
     const rows = Array.from({ length: 250 }, (_, at) => `${startMs + at},a,${at}`);
     const future = `${startMs + 2 * HOUR_MS},a,250`;
     const path = file('other.csv', `time,site,n\n${[...rows, future].join('\n')}\n`);
-    const { code, stderr } = await importInto('other', path, '--endpoint', `127.0.0.1:${port}`);
-    other.close();
+    const { code, stderr } = await importInto('other', path, '--endpoint', other);
     expect(stderr).toContain('Of 251, 250 rows in plant.other');
     expect(stderr).toContain('line 252: The record timestamp');
     expect(code).toBe(1);
@@ -418,21 +407,13 @@ describe('tessera export followed by tessera import yields an identical table', 
     const source = file('many.csv', `time,host,n\n${rows.join('')}`);
     const progress = join(directory, 'many.progress');
     const args = ['import', source, '--database', 'plant', '--table', 'many', '--create'];
-    await killedAfter(progress, /"place":\{"file":0,"rows":[1-9]/, [
-      ...args,
-      '--progress',
-      progress,
-      '--connections',
-      '1',
-    ]);
-    const rest = await run(
-      'import',
-      ...args.slice(1),
-      '--progress',
-      progress,
-      '--connections',
-      '1',
-    );
+    // Progress is saved once a second, and a fast machine would have finished by then.
+    let delayMs = 1100;
+    const endpoint = await startProxy((operation) => operation === 'LoadColumns' && sleep(delayMs));
+    args.push('--progress', progress, '--connections', '1', '--endpoint', endpoint);
+    await killedAfter(progress, /"place":\{"file":0,"rows":[1-9]/, args);
+    delayMs = 0;
+    const rest = await run('import', ...args.slice(1));
     expect(rest.stderr).toMatch(/Resuming after [\d,]+ rows/);
     expect(rest.stderr).toContain('200,000 rows in plant.many');
     const to = join(directory, 'many-export');
@@ -455,12 +436,32 @@ async function settingsOf(TableName: string) {
   return { RetentionProperties, MagneticStoreWriteProperties, Schema };
 }
 
+/** Returns the endpoint of a proxy that forwards each request unless `before` has answered it. */
+async function startProxy(
+  before: (operation: string, answer: ServerResponse) => unknown,
+): Promise<string> {
+  const proxy = createServer(async (incoming, answer) => {
+    const { headers } = incoming;
+    // A client may be killed in the middle of its request.
+    const body = await buffer(incoming).catch(() => undefined);
+    await before(String(headers['x-amz-target']).replace(/^.*\./, ''), answer);
+    if (body === undefined || answer.writableEnded || answer.destroyed) return;
+    request(server.url, { method: 'POST', headers }, (given) => {
+      answer.writeHead(given.statusCode ?? 500, given.headers);
+      given.pipe(answer);
+    }).end(body);
+  });
+  await once(proxy.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void proxy.close());
+  return `127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+}
+
 /** Runs a command, and kills it as soon as this file contains the given text. */
 async function killedAfter(path: string, text: RegExp, args: readonly string[]): Promise<void> {
   const child = spawn(process.execPath, [PROGRAM, ...args, '--data', server.dataDir]);
-  const ended = once(child, 'exit');
+  const [ended, errors] = [once(child, 'exit'), buffer(child.stderr)];
   const isThere = () => existsSync(path) && text.test(readFileSync(path, 'utf8'));
   while (!isThere() && child.exitCode === null) await sleep(5);
   child.kill('SIGKILL');
-  expect((await ended)[1]).toBe('SIGKILL');
+  expect((await ended)[1], String(await errors)).toBe('SIGKILL');
 }
