@@ -6,18 +6,18 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 /**
  * These files spend most of their time waiting for timeouts and elections. The cores are idle if
- * several of them run together, or if one runs last.
+ * several of them run together, or if one runs last. The longest of each project comes first.
  */
 export const WAITING_FILES = [
   'test/cluster/faults.test.ts',
   'test/cluster/full-nats.test.ts',
-  'test/cluster/full-nats-disk.test.ts',
   'test/cluster/lost-zones.test.ts',
   'test/cluster/network-cuts.test.ts',
-  'test/stores/nats.test.ts',
+  'test/cluster/full-nats-disk.test.ts',
   'test/stores/nats-faults.test.ts',
   'test/stores/nats-metadata.test.ts',
   'test/stores/s3-store.test.ts',
+  'test/stores/nats.test.ts',
 ];
 
 /** These files are small because they import their many tests. They should not start last. */
@@ -37,7 +37,7 @@ export function arranged<File extends { readonly moduleId: string }>(
   files: readonly File[],
 ): File[] {
   const among = (paths: readonly string[]) =>
-    files.filter(({ moduleId }) => paths.some((path) => moduleId.endsWith(path)));
+    paths.flatMap((path) => files.filter(({ moduleId }) => moduleId.endsWith(path)));
   const [waiting, suites] = [among(WAITING_FILES), among(SUITE_FILES)];
   const others = files.filter((file) => !waiting.includes(file) && !suites.includes(file));
   const order = [...suites, ...others];
