@@ -5,10 +5,30 @@
  */
 import { writeFileSync } from 'node:fs';
 
+const STDERR_LENGTH_MAX = 1500;
+
 export default class ResultsReporter {
+  #vitest;
+  /** The end of what each file has printed on stderr, such as the log of a server that died. */
+  #stderr = new Map();
+
+  onInit(vitest) {
+    this.#vitest = vitest;
+  }
+
+  onUserConsoleLog({ type, taskId, content }) {
+    if (type !== 'stderr') return;
+    const source = this.#vitest.state.getReportedEntityById(taskId);
+    const module = source?.module ?? source;
+    this.#stderr.set(
+      module,
+      `${this.#stderr.get(module) ?? ''}${content}`.slice(-STDERR_LENGTH_MAX),
+    );
+  }
+
   onTestRunEnd(modules, errors) {
     const results = {
-      files: modules.map(resultsOf),
+      files: modules.map((module) => ({ ...resultsOf(module), stderr: this.#stderr.get(module) })),
       errors: errors.map(({ stack, message }) => stack ?? message),
     };
     writeFileSync(process.env.VITEST_RESULTS_FILE, JSON.stringify(results));

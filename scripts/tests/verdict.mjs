@@ -20,6 +20,9 @@ export function verdictOf(files, mayLack) {
   const lines = [
     ...skips.filter(isExpected).map(({ name, reason }) => `skipped: ${name} (${reason})`),
     ...failures.map(({ name, message }) => `failed: ${name}\n${message}\n`),
+    ...files
+      .filter((file) => file.stderr && failuresOf([file]).length > 0)
+      .map(({ path, stderr }) => `the end of the stderr of ${path}:\n${stderr}`),
     `${passed.length} passed, ${failures.length} failed`,
   ];
   return { isOk: failures.length === 0, lines };

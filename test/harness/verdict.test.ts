@@ -21,3 +21,10 @@ test.each([
 ])('%s fails the run', (_, { isOk, lines }) => {
   expect([isOk, lines.at(-1)]).toEqual([false, '0 passed, 1 failed']);
 });
+
+test('only a file that failed has its stderr in the summary', () => {
+  const summaryOf = (state: string) =>
+    verdictOf([{ ...fileWith({ state })[0], stderr: 'the server died' }]).lines.join('\n');
+  expect(summaryOf('failed')).toContain('a.test.ts:\nthe server died');
+  expect(summaryOf('passed')).toBe('1 passed, 0 failed');
+});

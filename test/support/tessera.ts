@@ -16,6 +16,7 @@ import { bannerKey } from './banner-key.ts';
 export const PROGRAM = join(process.cwd(), 'bin', 'tessera.cjs');
 const START_MS_MAX = 100_000;
 const END_MS_MAX = 60_000;
+const CRASH_SIGNALS = ['SIGABRT', 'SIGBUS', 'SIGFPE', 'SIGILL', 'SIGSEGV', 'SIGTRAP'];
 
 export interface Tessera {
   readonly url: string;
@@ -112,8 +113,9 @@ export async function startTessera(options: StartOptions = {}): Promise<Tessera>
   const { write, query } = clientsOf({ url, accessKeyId, secretAccessKey }, options.authority);
   let isToldToEnd = false;
   void exited.then((code) => {
-    const diedAlone = !isToldToEnd && code !== null && code !== 0;
-    if (diedAlone) console.error(`tessera ended with ${code}:\n${output.stderr.slice(-4000)}`);
+    const hasCrashed = CRASH_SIGNALS.includes(child.signalCode ?? '');
+    if (!hasCrashed && (isToldToEnd || !code)) return;
+    console.error(`tessera ended with ${child.signalCode ?? code}:\n${output.stderr.slice(-4000)}`);
   });
   const end = async (signal: NodeJS.Signals) => {
     isToldToEnd = true;
