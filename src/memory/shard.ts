@@ -291,8 +291,7 @@ export class Shard implements TileLog {
    */
   async releaseEntries(): Promise<() => boolean> {
     const log = this.#log;
-    await log?.divide?.();
-    const end = log?.durable ?? 0;
+    const end = (await log?.divide?.()) ?? log?.durable ?? 0;
     return () => this.#log === undefined || this.#log.first >= end;
   }
 

@@ -91,3 +91,32 @@ test('a restart does not repeat an erasure, and an Iceberg snapshot delays only 
   expect(await traces()).toEqual([]);
   await clocked.server.stop();
 });
+
+test('erasures of several tables complete beside each other and beside writes', async () => {
+  const own = await startClockedServer({});
+  let running = own.server;
+  onTestFinished(() => running.dispose());
+  const tables = ['first', 'second', 'third', 'fourth'];
+  const now = await own.now();
+  for (const table of ['written', ...tables]) await own.createTable(table);
+  for (const table of tables) await own.write(table, [secret(now)]);
+  let [written, isWriting] = [0, true];
+  const writers = Array.from({ length: 8 }, async () => {
+    while (isWriting) await own.write('written', [point('h', now - written++, 0)]);
+  });
+  const isErased = (table: string) => running.log().includes(`"table":"labs.${table}","seconds":`);
+  try {
+    await Promise.all(
+      tables.map((table) => own.rows(`DELETE FROM labs."${table}" WHERE true PERMANENTLY`)),
+    );
+    await expect.poll(() => tables.filter(isErased), { timeout: 60_000 }).toEqual(tables);
+  } finally {
+    isWriting = false;
+    await Promise.all(writers);
+  }
+  expect(await tracesInFolder(running.dataDir, SECRET)).toEqual([]);
+  await running.kill();
+  const restarted = await startClockedServer({ dataDir: running.dataDir });
+  running = restarted.server;
+  expect(await restarted.rows('SELECT count(*) FROM labs.written')).toEqual([[`${written}`]]);
+});

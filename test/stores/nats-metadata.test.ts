@@ -69,6 +69,18 @@ describe('metadata on JetStream', () => {
     await expect(openWriter('torn')).rejects.toThrow('the next position is 1');
   });
 
+  it('is truncated although another truncation overtakes the first', async () => {
+    const log = await openGuardedStream(await servers.connect(), { name: 'long', keptRecords: 0 });
+    onTestFinished(() => log.close());
+    for (let at = 0; at < 300; at++) await log.appendAt(at as LogIndex, Uint8Array.of(1));
+    // A truncation pauses after each 200 entries.
+    const pause = vi.spyOn(systemTimers, 'sleep');
+    onTestFinished(() => pause.mockRestore());
+    pause.mockImplementationOnce(() => log.trim(290 as LogIndex));
+    await log.trim(250 as LogIndex);
+    expect(log.first).toBe(290);
+  });
+
   it('cannot be read to its end on a partitioned server, but can after healing', async () => {
     const network = new Network();
     const apart = await startNatsServers({ network });

@@ -239,10 +239,10 @@ class GuardedStream implements GuardedLog {
     const target = Math.min(obsolete, this.#entries.next - 1, keptFrom());
     const sequenceOf = (entry: number) =>
       assertDefined(this.#entries.at(entry as LogIndex), `entry ${entry}`).sequence;
-    for (let entry: number = this.first; entry < target && this.#open; ) {
-      const first = sequenceOf(entry);
-      entry = Math.min(entry + TRIM_STEP, target);
-      const kept = sequenceOf(entry);
+    // Another truncation, here or in another process, may advance the first entry meanwhile.
+    while (this.first < target && this.#open) {
+      const first = sequenceOf(this.first);
+      const kept = sequenceOf(Math.min(this.first + TRIM_STEP, target));
       await removeOldest(connection, manager, { stream: this.#stream, first, kept });
       this.#entries.trimmed(kept);
       await systemTimers.sleep(TRIM_PAUSE_MS);

@@ -6,6 +6,8 @@ import { newSharedLog } from '../../../test/support/shared-log.ts';
 import { describeSharedMetadata } from '../../../test/support/shared-metadata.ts';
 import type { LogIndex } from '../../base/brand.ts';
 import { systemClock } from '../../host/clock.ts';
+import type { Random } from '../../host/random.ts';
+import { nextTurn } from '../../host/timers.ts';
 import { DirectoryObjects, InMemoryObjects, type Objects } from '../objects/api.ts';
 import { InMemoryLogs, LocalLogs } from '../wal/api.ts';
 import {
@@ -249,6 +251,25 @@ describe('metadata snapshots', () => {
     for (let seed = 0; seed < 150; seed++) await crashSomewhere(seed);
   });
 
+  it('replace all earlier records, also for several erasures beside changes', async () => {
+    for (let seed = 0; seed < 30; seed++) {
+      const random = seededRandom(seed);
+      const { open } = await worldOnDisk(random);
+      const metadata = await open();
+      const later = async <T>(task: () => Promise<T>) => {
+        for (let i = random.integer(40); i > 0; i--) await nextTurn();
+        return await task();
+      };
+      const erase = async () => await later(await metadata.renew());
+      const changes = Array.from({ length: 8 }, () => later(() => metadata.change(() => add('a'))));
+      const erased = await Promise.all([later(erase), later(erase), later(erase)]);
+      expect(erased, `seed ${seed}`).toEqual([true, true, true]);
+      await Promise.all(changes);
+      await metadata.close();
+      expect((await open()).state, `seed ${seed}`).toEqual({ a: 8 });
+    }
+  });
+
   it('that fail in the background are reported and tried again later', async () => {
     const failures: unknown[] = [];
     const world = newWorld({
@@ -353,6 +374,30 @@ describe('metadata refuses to start', () => {
  */
 async function crashSomewhere(seed: number): Promise<void> {
   const random = seededRandom(seed);
+  const { open, losePower } = await worldOnDisk(random);
+  let acknowledged = 0;
+  for (let round = 0; round < 3; round++) {
+    const metadata = await open();
+    const found = metadata.state['a'] ?? 0;
+    expect(found, `seed ${seed}`).toBeGreaterThanOrEqual(acknowledged);
+    expect(found, `seed ${seed}`).toBeLessThanOrEqual(acknowledged + 1);
+    acknowledged = found;
+    let running = true;
+    const writing = (async () => {
+      while (running) {
+        await metadata.change(() => add('a'));
+        acknowledged += 1;
+      }
+    })().catch(() => {}); // The power cut has ended the writer.
+    for (let i = random.integer(40); i > 0; i--) await nextTurn();
+    losePower();
+    running = false;
+    await writing;
+  }
+}
+
+/** Metadata on a local log with small segments. Each opening ends the lease of the one before. */
+async function worldOnDisk(random: Random) {
   const disk = new FaultyDisk();
   await disk.makeDirectory('/logs');
   await disk.makeDirectory('/extents');
@@ -375,27 +420,11 @@ async function crashSomewhere(seed: number): Promise<void> {
       onLost: fail,
     });
   };
-  let acknowledged = 0;
-  for (let round = 0; round < 3; round++) {
-    const metadata = await open();
-    const found = metadata.state['a'] ?? 0;
-    expect(found, `seed ${seed}`).toBeGreaterThanOrEqual(acknowledged);
-    expect(found, `seed ${seed}`).toBeLessThanOrEqual(acknowledged + 1);
-    acknowledged = found;
-    let running = true;
-    const writing = (async () => {
-      while (running) {
-        await metadata.change(() => add('a'));
-        acknowledged += 1;
-      }
-    })().catch(() => {}); // The power cut has ended the writer.
-    for (let i = random.integer(40); i > 0; i--)
-      await new Promise((resolve) => setImmediate(resolve));
+  const losePower = () => {
     disk.powerCut('torn', random);
-    running = false;
     openings += 1;
-    await writing;
-  }
+  };
+  return { open, losePower };
 }
 
 function newWorld(

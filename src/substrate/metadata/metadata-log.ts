@@ -185,9 +185,13 @@ class MetadataLog<State, Rec extends MetadataRecord> implements Metadata<State, 
 
   async renew(): Promise<() => Promise<boolean>> {
     const { log } = this.#options;
+    // No append is in progress during a task of the queue, so the log is divided at the position.
+    const end = await this.#queue.run(async () => {
+      await log.divide?.();
+      return this.#position;
+    });
+    // A snapshot that is in progress may be of an earlier position.
     await this.#snapshot?.catch(() => {});
-    const end = this.#position;
-    await log.divide?.();
     await this.takeSnapshot();
     // The second snapshot deletes the snapshots that the first made obsolete.
     await this.takeSnapshot();
@@ -345,7 +349,7 @@ export function guardOwnLog(log: Log): GuardedLog {
     catchUp: async () => {},
     async *follow() {},
     trim: (upTo) => log.trim(upTo),
-    divide: async () => await log.divide?.(),
+    divide: async () => void (await log.divide?.()),
     close: () => log.close(),
   };
 }

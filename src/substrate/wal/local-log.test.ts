@@ -4,6 +4,7 @@ import { FaultyDisk, type Loss } from '../../../test/support/faulty-disk.ts';
 import { seededRandom } from '../../../test/support/seeded-random.ts';
 import type { LogIndex } from '../../base/brand.ts';
 import { systemClock } from '../../host/clock.ts';
+import { nextTurn } from '../../host/timers.ts';
 import {
   LocalLogs,
   type Log,
@@ -110,6 +111,26 @@ describe('local log recovery', () => {
     await log.trim(log.next);
     expect((await disk.list(FOLDER)).length).toBe(1);
     expect(await contents(await reopen())).toEqual(['b']);
+  });
+
+  it('does not miss them if a truncation overlaps one that goes further', async () => {
+    const { reopen } = await fixture();
+    for (const entry of ['a', 'b']) await appendAll(await reopen(), [entry]);
+    const log = await reopen();
+    await log.append(text('c'));
+    await Promise.all([log.trim(2 as LogIndex), log.trim(1 as LogIndex)]);
+    expect(await contents(await reopen())).toEqual(['c']);
+  });
+
+  it('finds no gap after a segment could not be removed at first', async () => {
+    const { disk, reopen } = await fixture();
+    for (const entry of ['a', 'b']) await appendAll(await reopen(), [entry]);
+    const log = await reopen();
+    await log.append(text('c'));
+    disk.failNth('remove', 2); // The first one is that of the extent's temporary file.
+    await expect(log.trim(2 as LogIndex)).rejects.toThrow('EIO');
+    await log.trim(2 as LogIndex);
+    expect(await contents(await reopen())).toEqual(['c']);
   });
 
   it('refuses a damaged segment header', async () => {
@@ -226,6 +247,64 @@ describe('local log failures', () => {
   });
 });
 
+describe('dividing a local log', () => {
+  // The entry is first queued, then being written, and then durable.
+  it.each([0, 1, 2, 3])('works %i turns after the first append to a segment', async (turns) => {
+    const { reopen } = await fixture();
+    const log = await reopen();
+    const appended = log.append(text('a'));
+    for (let turn = 0; turn < turns; turn++) await nextTurn();
+    await Promise.all([log.divide?.(), appended]);
+    await log.trim(log.next);
+    expect(await contents(await reopen())).toEqual([]);
+  });
+
+  it('separates the entries before the call from those after it', async () => {
+    const { reopen } = await fixture();
+    const log = await reopen();
+    await log.append(text('a'));
+    const [, first, , second, third] = await Promise.all([
+      log.append(text('b')),
+      log.divide!(),
+      log.append(text('c')),
+      log.divide!(),
+      log.divide!(),
+      log.append(text('d')),
+    ]);
+    expect([first, second, third]).toEqual([2, 3, 3]);
+    await log.trim(first);
+    expect(await contents(log)).toEqual(['c', 'd']);
+    await log.trim(second);
+    expect(await contents(await reopen())).toEqual(['d']);
+  });
+
+  it('does not wait for a pause in the appends', async () => {
+    const { reopen } = await fixture();
+    const log = await reopen();
+    let isDivided = false;
+    void log.append(text('a'));
+    void log.divide?.().then(() => (isDivided = true));
+    for (let turn = 0; turn < 10_000 && !isDivided; turn++) {
+      void log.append(text('b'));
+      await nextTurn();
+    }
+    expect(isDivided).toBe(true);
+    await log.close();
+  });
+
+  it('stops the log for good if it fails', async () => {
+    const { disk, reopen } = await fixture();
+    const failures: string[] = [];
+    const log = await reopen({ failed: (_name, cause) => failures.push(cause.message) });
+    await log.append(text('a'));
+    disk.failNth('link', 1);
+    await expect(log.divide?.()).rejects.toBeInstanceOf(LogFailed);
+    await expect(log.append(text('b'))).rejects.toBeInstanceOf(LogFailed);
+    expect(failures).toEqual(['EIO: link']);
+    expect(await contents(await reopen())).toEqual(['a']);
+  });
+});
+
 describe('local log group commit', () => {
   it('syncs once for all appends of a turn, and once for those that came meanwhile', async () => {
     const flushes: LogFlush[] = [];
@@ -235,7 +314,7 @@ describe('local log group commit', () => {
     const first = ['a', 'b', 'c'].map((entry) => log.append(text(entry)));
     void first[0]?.then(() => Promise.all(['d', 'e'].map((entry) => log.append(text(entry)))));
     await Promise.all(first);
-    while (log.durable < 5) await new Promise((resolve) => setImmediate(resolve));
+    while (log.durable < 5) await nextTurn();
     expect((disk.calls.get('datasync') ?? 0) - before).toBe(2);
     expect(flushes.map((flush) => flush.entries)).toEqual([3, 2]);
   });
@@ -248,7 +327,7 @@ describe('local log, gathering a group', () => {
     const log = await reopen({ flushed: (flush) => groups.push(flush.entries) });
     for (let turn = 0; turn < 4; turn++) {
       void log.append(text('a'));
-      await new Promise((resolve) => setImmediate(resolve));
+      await nextTurn();
     }
     await log.append(text('last'));
     expect(groups.reduce((sum, entries) => sum + entries, 0)).toBe(5);
@@ -265,34 +344,45 @@ describe('local log under power cuts', () => {
   });
 });
 
-/** Writes, cuts the power at a random moment, and recovers, several times over. */
+/**
+ * Writes, divides and truncates all at once, cuts the power at a random moment, and recovers,
+ * several times over.
+ */
 async function cutRepeatedly(loss: Loss, seed: number): Promise<void> {
   const random = seededRandom(seed);
   const { disk, reopen } = await fixture();
-  let acknowledged: string[] = [];
+  /** The entries by their index, including those that have been truncated. */
+  const acknowledged: string[] = [];
+  let neededFrom = 0;
   let count = 0;
+  // The power cut fails what is in progress, which is then not acknowledged.
+  const ignore = () => {};
   for (let round = 0; round < 4; round++) {
-    const log = await reopen();
+    const failures: string[] = [];
+    const log = await reopen({ failed: (_name, cause) => failures.push(cause.message) });
     const found = await contents(log);
-    expect(found.slice(0, acknowledged.length), `seed ${seed}`).toEqual(acknowledged);
-    acknowledged = found;
+    expect(log.first, `seed ${seed}`).toBeLessThanOrEqual(neededFrom);
+    const expected = acknowledged.slice(log.first);
+    expect(found.slice(0, expected.length), `seed ${seed}`).toEqual(expected);
+    for (const [at, entry] of found.entries()) acknowledged[log.first + at] = entry;
 
-    const turns = random.integer(12);
+    const turns = random.integer(24);
     for (let turn = 0; turn < turns; turn++) {
       for (let i = random.integer(4); i > 0; i--) {
         const entry = `${count++}`.padEnd(1 + random.integer(900), '.');
-        const at = log.next;
-        log.append(text(entry)).then(
-          () => {
-            acknowledged[at] = entry;
-          },
-          () => {}, // The append failed because of the power cut, so it was not acknowledged.
-        );
+        log.append(text(entry)).then((at) => (acknowledged[at] = entry), ignore);
       }
-      if (random.integer(3) > 0) await new Promise((resolve) => setImmediate(resolve));
+      if (random.integer(3) === 0) log.divide?.().catch(ignore);
+      for (let i = random.integer(3); i > 0; i--) {
+        const upTo = random.integer(log.durable + 1);
+        neededFrom = Math.max(neededFrom, upTo);
+        log.trim(upTo as LogIndex).catch(ignore);
+      }
+      if (random.integer(3) > 0) await nextTurn();
     }
+    expect(failures, `seed ${seed}`).toEqual([]);
     disk.powerCut(loss, random);
-    await log.close().catch(() => {});
+    await log.close().catch(ignore);
   }
 }
 

@@ -30,9 +30,10 @@ import {
   LOG_GATHER_MS,
   LOG_QUEUE_BYTES_MAX,
 } from '../../base/limits/substrate.ts';
+import { SerialQueue } from '../../base/serial-queue.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { WriterLease } from '../../host/directory-lock.ts';
-import type { Disk, DiskFile } from '../../host/disk.ts';
+import { type Disk, type DiskFile, ifMissing } from '../../host/disk.ts';
 import { nextTurn } from '../../host/timers.ts';
 import { AppendGroup, ChunkPool } from './append-group.ts';
 import type { ExtentRecord } from './extent.ts';
@@ -86,14 +87,14 @@ export class LocalLog implements Log {
   readonly #segments: Segment[];
   #file: DiskFile;
   #fileBytes = SEGMENT_HEADER_BYTES;
-  /** Whether the next entries go into a new segment, however small this one is. */
-  #mustRoll = false;
   #next: LogIndex;
   #durable: LogIndex;
-  /** Groups that wait to be flushed, without the one that is being flushed. */
-  readonly #queue: AppendGroup[] = [];
+  /** What waits for the disk, without the step that is in progress. */
+  readonly #queue: (AppendGroup | Division)[] = [];
   #queuedBytes = 0;
   #flushing: Promise<void> | undefined;
+  /** Truncations take turns, so that the recorded extent only advances and no gap opens. */
+  readonly #trims = new SerialQueue();
   /**
    * The position after the last entry read, and the first index of its segment. A reader that tails
    * the log resumes here.
@@ -171,31 +172,16 @@ export class LocalLog implements Log {
     return this.#readUntil(from, this.#durable);
   }
 
-  async trim(unneeded: LogIndex): Promise<void> {
-    assert(unneeded <= this.#next, `trim(${unneeded}) of a log that ends at ${this.#next}`);
-    const { disk, directory: dir, record, keptFrom } = this.#options;
-    const upTo = Math.min(unneeded, keptFrom());
-    const kept = this.#segments.findLast((segment) => segment.first <= upTo);
-    if (kept === undefined || kept === this.#segments[0]) return;
-    await this.#requireLease();
-    await record?.save({ first: kept.first });
-    for (;;) {
-      await this.#requireLease();
-      const oldest = this.#segments[0];
-      const following = this.#segments[1];
-      if (oldest === undefined || following === undefined || following.first > upTo) return;
-      this.#segments.shift();
-      await disk.remove(oldest.path);
-      // Sync after each removal, so that a power failure cannot leave a gap between segments.
-      await disk.syncDirectory(dir);
-    }
+  async trim(upTo: LogIndex): Promise<void> {
+    assert(upTo <= this.#next, `trim(${upTo}) of a log that ends at ${this.#next}`);
+    await this.#trims.run(() => this.#trim(upTo));
   }
 
-  async divide(): Promise<void> {
-    if (this.#closeReason !== undefined) return;
-    this.#mustRoll = this.#fileBytes > SEGMENT_HEADER_BYTES || this.#queue.length > 0;
+  divide(): Promise<LogIndex> {
+    if (this.#closeReason !== undefined) return Promise.reject(this.#closeReason);
+    const divided = new Promise<LogIndex>((succeed, fail) => this.#queue.push({ succeed, fail }));
     this.#flushing ??= this.#flushAll();
-    await this.#flushing;
+    return divided;
   }
 
   close(): Promise<void> {
@@ -211,6 +197,7 @@ export class LocalLog implements Log {
     this.#closeReason ??= reason;
     this.#closed ??= (async () => {
       await this.#flushing;
+      await this.#trims.drained();
       await this.#file.close();
       // Record nothing after losing the lease, or if a failed write left the disk in an unknown
       // state.
@@ -220,9 +207,30 @@ export class LocalLog implements Log {
     return this.#closed;
   }
 
+  async #trim(unneeded: LogIndex): Promise<void> {
+    const { disk, directory, record, keptFrom } = this.#options;
+    const upTo = Math.min(unneeded, keptFrom());
+    const count = this.#segments.findLastIndex((segment) => segment.first <= upTo);
+    if (count <= 0) return;
+    await this.#requireLease();
+    await record?.save({ first: this.#segments[count]!.first });
+    for (const oldest of this.#segments.slice(0, count)) {
+      await this.#requireLease();
+      this.#segments.shift();
+      try {
+        await disk.remove(oldest.path).catch(ifMissing);
+      } catch (error) {
+        this.#segments.unshift(oldest);
+        throw error;
+      }
+      // Sync after each removal, so that a power failure cannot leave a gap between segments.
+      await disk.syncDirectory(directory);
+    }
+  }
+
   #groupFor(entry: Uint8Array): AppendGroup {
     const last = this.#queue.at(-1);
-    if (last?.hasCapacityFor(entry) === true) return last;
+    if (last instanceof AppendGroup && last.hasCapacityFor(entry)) return last;
     const first = this.#next;
     // Without syncs, a later group does not prove that an earlier one was durable.
     const groupFirst = this.#options.sync === 'always' ? first : 0;
@@ -236,17 +244,12 @@ export class LocalLog implements Log {
   async #flushAll(): Promise<void> {
     for (;;) {
       await this.#gather();
-      const group = this.#queue.shift();
-      if (group === undefined) {
-        if (!this.#mustRoll || !(await this.#options.lease.stillHeld())) break;
-        await this.#roll();
-        continue;
-      }
-      this.#queuedBytes -= group.bytes;
+      const step = this.#queue.shift();
+      if (step === undefined) break;
       try {
-        await this.#flush(group);
+        await (step instanceof AppendGroup ? this.#flush(step) : this.#divide(step));
       } catch (error) {
-        this.#fail(group, error instanceof Error ? error : new Error(String(error)));
+        this.#fail(step, error instanceof Error ? error : new Error(String(error)));
       }
     }
     this.#flushing = undefined;
@@ -264,9 +267,10 @@ export class LocalLog implements Log {
 
   async #flush(group: AppendGroup): Promise<void> {
     const { clock, observer, name, segmentBytes } = this.#options;
-    await this.#requireLease();
-    if (this.#fileBytes >= segmentBytes || this.#mustRoll) await this.#roll();
     const { bytes, entries } = group;
+    this.#queuedBytes -= bytes;
+    await this.#requireLease();
+    if (this.#fileBytes >= segmentBytes) await this.#roll();
 
     const startedMs = clock.elapsedMs();
     await this.#file.write(group.buffers(), this.#fileBytes);
@@ -280,6 +284,13 @@ export class LocalLog implements Log {
     await group.succeed();
   }
 
+  async #divide(division: Division): Promise<void> {
+    await this.#requireLease();
+    // An empty segment already begins at the next entry, and a new one would need its name.
+    if (this.#fileBytes > SEGMENT_HEADER_BYTES) await this.#roll();
+    division.succeed(this.#durable);
+  }
+
   async #requireLease(): Promise<void> {
     if (await this.#options.lease.stillHeld()) return;
     throw new StaleWriter('this process no longer holds the data directory');
@@ -291,13 +302,12 @@ export class LocalLog implements Log {
     const full = this.#file;
     this.#file = file;
     this.#fileBytes = SEGMENT_HEADER_BYTES;
-    this.#mustRoll = false;
     this.#segments.push(segment);
     await full.close();
     await this.#options.record?.save({ next: this.#durable, isOpen: true });
   }
 
-  #fail(group: AppendGroup, cause: Error): void {
+  #fail(step: AppendGroup | Division, cause: Error): void {
     const { name, observer } = this.#options;
     const failure =
       cause instanceof StaleWriter
@@ -305,7 +315,7 @@ export class LocalLog implements Log {
         : new LogFailed(`the log ${name} could not be written: ${cause.message}`, { cause });
     this.#closeReason = failure;
     this.#failed = true;
-    for (const pending of [group, ...this.#queue.splice(0)]) pending.fail(failure);
+    for (const pending of [step, ...this.#queue.splice(0)]) pending.fail(failure);
     this.#queuedBytes = 0;
     observer.failed?.(name, cause);
   }
@@ -354,6 +364,12 @@ export class LocalLog implements Log {
       await file.close();
     }
   }
+}
+
+/** A call of divide(), queued between the groups that it separates. */
+interface Division {
+  succeed(first: LogIndex): void;
+  fail(error: Error): void;
 }
 
 interface Opened {

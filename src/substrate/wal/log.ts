@@ -49,10 +49,11 @@ export interface Log {
   trim(upTo: LogIndex): Promise<void>;
 
   /**
-   * Starts a new segment, so that all existing entries can be deleted without waiting for later
-   * ones. Absent if the implementation deletes entries individually.
+   * Starts a new segment at `next`, so that all existing entries can be deleted without waiting for
+   * later ones. Resolves with that index when they are durable, and rejects like append(). Absent
+   * if the implementation deletes entries individually.
    */
-  divide?(): Promise<void>;
+  divide?(): Promise<LogIndex>;
 
   /** Waits for appends in flight, then closes the log. Idempotent. */
   close(): Promise<void>;
