@@ -54,6 +54,15 @@ describe('a repeated header is matched by name', () => {
   });
 });
 
+test('a list has units below a repeated header only if it has them below the first', async () => {
+  const keysOf = async (header: string, below: string) => {
+    const { rows } = await read(`${header}1,5\n2,6\n${header}${below}4,7\n`, { isList: true });
+    return rows.map((row) => Object.values(row)[0]);
+  };
+  expect(await keysOf('device,kw\n', 'max,\n')).toEqual(['1', '2', 'max', '4']);
+  expect(await keysOf('device,kw\n,kW\n', '')).toEqual(['1', '2', '4']);
+});
+
 describe('a different table is reported, and can be selected', () => {
   test.each([
     ['time,volts,amps', `${T3},230,2`],
@@ -85,6 +94,12 @@ describe('a different table is reported, and can be selected', () => {
     await expect(read(text)).rejects.toThrow('a.csv: Line 4 can be a row, or the header of');
     expect((await read(text, { rowLines: [2, 3] })).rows).toHaveLength(2);
     expect((await read(text, { rowLines: [2] })).rows).toHaveLength(4);
+  });
+
+  test('also after an empty line in a list, whose rows need no date', async () => {
+    const text = 'date,device\n2024-01-09,gw-0\n\nspare,gw-1\n2024-01-10,gw-2\n';
+    await expect(read(text, { isList: true })).rejects.toThrow('Line 4 can be a row, or the');
+    expect((await read(text, { isList: true, rowLines: [2] })).rows).toHaveLength(3);
   });
 
   test('but a message between two rows is no header', async () => {

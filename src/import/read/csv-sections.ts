@@ -58,6 +58,8 @@ export class CsvSections {
   readonly #emit: (row: SourceRow) => void;
   /** The shapes of the lines above the first row, which recur in concatenated files. */
   readonly #preamble = new Set<string>();
+  /** Whether a line such as units lies between the first header and its rows. */
+  #hasUnits = false;
   /** The index of the time column in the current header. */
   #timeAt: number | undefined;
   /** What the columns of the current header hold. */
@@ -89,6 +91,7 @@ export class CsvSections {
     if (line < headerLine && cells[0] && this.#preamble.size < PREAMBLE_KEYS_MAX) {
       this.#preamble.add(shapeOf(cells));
     }
+    if (line > headerLine && decoration(cells) === undefined) this.#hasUnits = true;
     const below = { reason: 'units or other text below the header', flag: `--row-lines ${line}` };
     this.#ignored.add(decoration(cells) ?? (line < headerLine ? ABOVE : below), line, cells);
   }
@@ -262,7 +265,9 @@ export class CsvSections {
   /** Whether a line beside a repeated header may be a row, instead of its title or its units. */
   #mayBeRow(row: SampleRow, header: SampleRow): boolean {
     if (!this.#hasWidth(row.cells) || this.#preamble.has(shapeOf(row.cells))) return false;
-    const mayDescribe = row.line > header.line || this.#layout.joined || this.#timeAt === 0;
+    // A key of a list can be any word, so only the first header shows whether the list has units.
+    const mayBeUnits = row.line > header.line && (this.#hasUnits || !this.#layout.isList);
+    const mayDescribe = mayBeUnits || this.#layout.joined || this.#timeAt === 0;
     return !(mayDescribe && describesColumns(row, this.#kinds));
   }
 
@@ -297,8 +302,10 @@ export class CsvSections {
     const isNarrower = !this.#fits(next) && lastFilled(next) < lastFilled(this.#columns.header);
     if (this.#hasNamedTime) {
       if (isNames && isTimeName(cells[this.#timeAt!] ?? '')) return true;
-      // Such a table is no list, so a line without a time is no row of it.
-      const isSeries = this.#timeAt === 0 || namesTimeOfRow(this.#columns.header[this.#timeAt!]!);
+      // Unless the user says otherwise, such a table is no list, and its rows all have a time.
+      const isSeries =
+        !this.#layout.isList &&
+        (this.#timeAt === 0 || namesTimeOfRow(this.#columns.header[this.#timeAt!]!));
       if (
         isSeries &&
         (isNarrower || (isApart && isNames && (this.#timeAt === 0 || !this.#fits(next))))
