@@ -38,7 +38,11 @@ export const MINIMAL_ENVIRONMENT = {
 } as const;
 
 /** Lets npm reach its registry. */
-export const NPM_ONLINE = { npm_config_offline: 'false' } as const;
+export const NPM_ONLINE = {
+  npm_config_offline: 'false',
+  // By default, npm repeats an unanswered request only after five minutes, when a test has given up.
+  npm_config_fetch_timeout: '30000',
+} as const;
 
 export function scrub(environment: NodeJS.ProcessEnv): void {
   for (const name of Object.keys(environment)) {

@@ -31,7 +31,8 @@ export async function shell(lines: string, { cwd, programs = '' }: Place): Promi
   const path = [programs, process.env['PATH']].filter(Boolean).join(':');
   const { stdout } = await run('sh', ['-c', lines], {
     cwd,
-    env: { ...process.env, ...NPM_ONLINE, PATH: path },
+    // The error of a failed command includes stderr, where npm then lists its requests.
+    env: { ...process.env, ...NPM_ONLINE, npm_config_loglevel: 'http', PATH: path },
     timeout: COMMAND_MS_MAX,
   });
   return stdout;
