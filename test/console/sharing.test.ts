@@ -166,10 +166,12 @@ test('a dashboard has its range, zone and refresh interval in every browser', as
       TIMESTAMP '2026-01-01 00:00:00' AS noted`,
   );
   await page.getByRole('button', { name: 'Pin' }).click();
+  await page.getByLabel('Title').fill('Span');
   await page.getByLabel('Dashboard').fill('Week');
   await page.keyboard.press('Enter');
-  await page.getByRole('region').getByRole('gridcell', { name: 'span 168' }).waitFor();
-  await page.getByRole('button', { name: 'Delete', exact: true }).waitFor();
+  // The editor has the same result and controls, so only the title shows that the page has changed.
+  const panel = page.getByRole('region', { name: 'Span' });
+  await panel.getByRole('gridcell', { name: 'span 168' }).waitFor();
   const saved = page.waitForResponse(
     (response) => response.request().postData()?.includes('refreshMs\\":300000') === true,
   );
