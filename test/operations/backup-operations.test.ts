@@ -90,9 +90,10 @@ test('a restore requires a choice between two diverged timelines, until one is d
     ['drill', 1],
   ] as const) {
     const clocked = await serve(name);
+    const nowMs = Date.now();
     await clocked.write(
       'rows',
-      Array.from({ length: rows }, (_, at) => point(name, Date.now() - at, 1)),
+      Array.from({ length: rows }, (_, at) => point(name, nowMs - at, 1)),
     );
     await clocked.server.stop();
   }
