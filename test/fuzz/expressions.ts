@@ -184,6 +184,8 @@ export class Expressions {
     const random = this.#random;
     if (random.chance(0.015)) return random.pick(EXTREMES);
     if (random.chance(0.015)) return this.any(Math.min(depth, 1));
+    // The engine treats a computed NULL differently from a written one.
+    if (random.chance(0.02)) return `IF(1 = 0, ${this.of(type, depth - 1)})`;
     const inner = /^(array|timeseries)\((.*)\)$/.exec(type);
     if (inner) return this.#list(inner[1] ?? '', inner[2] ?? '', depth);
     if (type.startsWith('row(')) return `CAST(NULL AS ${type})`;

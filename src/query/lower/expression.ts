@@ -7,6 +7,7 @@
  */
 
 import { assert, assertNever } from '../../base/assert.ts';
+import { validation } from '../../base/errors.ts';
 import type { FastPaths } from '../../base/fast-paths.ts';
 import { quotedName } from '../../base/sql-quotes.ts';
 import { castText } from '../analyse/functions/casts.ts';
@@ -19,6 +20,7 @@ import {
 } from '../analyse/functions/comparison.ts';
 import { type Constants, constantsFor, type SqlTextOf } from '../analyse/functions/overload.ts';
 import { withMemoryCheckEach, withMemoryCheckFor } from '../analyse/functions/sizes.ts';
+import { fieldText } from '../analyse/functions/sql-text.ts';
 import type { Column, Comparison, Expression, ExpressionOf, Relation } from '../analyse/typed.ts';
 import { BOOLEAN, physicalFieldNames, physicalType } from '../analyse/types.ts';
 import { columnName } from '../plan/api.ts';
@@ -26,10 +28,13 @@ import { addedUpText } from './added-up.ts';
 import { coalesceInTry, holdsFailingConstant, quietText } from './guards.ts';
 import { nativeStringText } from './native-strings.ts';
 import { type Item, inSteps } from './select.ts';
-import { checkLength, fieldText, literalText } from './text.ts';
+import { checkLength, literalText } from './text.ts';
 
 /** Matches calls of random(), and the quoted strings and names that must be skipped. */
 const RANDOM_CALLS = /'[^']*'|"[^"]*"|random\(\)/g;
+
+const RANDOM_IN_LAMBDA =
+  'TRY and TRY_CAST cannot contain a lambda that calls rand() or shuffle(). Put the TRY inside the lambda, or compute the array in a sub-query.';
 
 export interface ExpressionContext {
   readonly constants: Constants;
@@ -102,7 +107,7 @@ function textOf(expression: Expression, context: ExpressionContext): string {
     case 'array':
       return arrayText(expression, expression.elements.map(text));
     case 'field':
-      return fieldText(text(expression.value), expression.index);
+      return fieldText(text(expression.value), expression.index, physicalType(expression.type));
     case 'lambda':
       return lambdaText(expression, context);
     case 'scalar-subquery':
@@ -196,7 +201,8 @@ function coalesceOf({ values }: ExpressionOf<'coalesce'>, context: ExpressionCon
  * DuckDB's TRY accepts neither sub-queries nor calls that are not deterministic. A sub-query
  * becomes a column of the input or, where there is none, is computed beside the TRY like the
  * columns: `(SELECT TRY(… u9 …) FROM (SELECT (sub-query) AS u9))`. A random number is bound to the
- * parameter of a lambda around the TRY.
+ * parameter of a lambda around the TRY. Throws ValidationException if a lambda inside the TRY needs
+ * a random number for each element.
  */
 function tryText(value: Expression, context: ExpressionContext): string {
   const hoisted: Item[] = [];
@@ -219,14 +225,16 @@ function tryText(value: Expression, context: ExpressionContext): string {
         calls.push({ name, text: call });
         return name;
       };
-      // An expression that draws a random value per list element cannot fail, so it is bound whole.
-      if (/\blambda (?!bound_)/.test(text)) return bind(text);
+      // The call itself draws one number. Any other is drawn per element by a lambda in an operand,
+      // so the whole call is evaluated before the TRY.
+      if (countRandomCalls(text) > 1) return bind(text);
       return text.replace(RANDOM_CALLS, (match) => (match === 'random()' ? bind(match) : match));
     },
   };
   const triedIn = (within: ExpressionContext) =>
     quietText(value, expressionText(value, within), context.constants);
   const tried = hidden(value, inner, (within) => `TRY(${triedIn(within)})`);
+  if (countRandomCalls(tried) > 0) throw validation(RANDOM_IN_LAMBDA);
   // A call may be an operand of a later one, so the first is bound outermost.
   const text = calls.reduceRight(
     (body, call) => `list_transform([${call.text}], lambda ${call.name}: ${body})[1]`,
@@ -239,6 +247,10 @@ function tryText(value: Expression, context: ExpressionContext): string {
     return `(SELECT *, ${list.join(', ')} FROM ${from}) AS ${context.newName()}`;
   }, outer);
   return context.hoist(`(SELECT ${text} FROM ${source})`);
+}
+
+function countRandomCalls(text: string): number {
+  return text.match(RANDOM_CALLS)?.filter((match) => match === 'random()').length ?? 0;
 }
 
 function rowText({ values, type }: ExpressionOf<'row'>, context: ExpressionContext): string {

@@ -12,6 +12,7 @@
 import { assertNever } from '../../base/assert.ts';
 import { scanSlot } from '../../base/sql-template.ts';
 import type { Constants } from '../analyse/functions/overload.ts';
+import { fieldText } from '../analyse/functions/sql-text.ts';
 import { anyWithin, operandsOf, subqueryOf } from '../analyse/tree.ts';
 import type {
   Column,
@@ -21,7 +22,7 @@ import type {
   RelationOf,
   SetOperator,
 } from '../analyse/typed.ts';
-import { containsDouble } from '../analyse/types.ts';
+import { containsDouble, physicalType } from '../analyse/types.ts';
 import {
   columnName,
   conjunctsOf,
@@ -47,7 +48,7 @@ import {
   selectText,
   withColumns,
 } from './select.ts';
-import { checkLength, checkSubqueryCount, checkSubqueryDepth, fieldText } from './text.ts';
+import { checkLength, checkSubqueryCount, checkSubqueryDepth } from './text.ts';
 
 const SET_OPERATORS: Readonly<Record<SetOperator, string>> = {
   union: 'UNION',
@@ -460,7 +461,7 @@ function elementItems(unnested: {
   const { columns, expandsRows, element } = unnested;
   return columns.map((column, at) => ({
     name: nameOf(column),
-    text: expandsRows ? fieldText(element, at) : element,
+    text: expandsRows ? fieldText(element, at, physicalType(column.type)) : element,
   }));
 }
 

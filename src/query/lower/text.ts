@@ -44,11 +44,6 @@ function integerText(value: number): string {
   return value >= 0 ? `${value}` : `CAST('${value}' AS INTEGER)`;
 }
 
-/** A field of a struct, referred to by position because its name may come from the user. */
-export function fieldText(struct: string, index: number): string {
-  return `struct_extract_at(${struct}, ${index + 1})`;
-}
-
 const TOO_DEEP =
   'The query nests its expressions too deeply. Compute inner ones in a sub-query or in WITH.';
 

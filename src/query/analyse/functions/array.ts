@@ -280,10 +280,15 @@ const shapes = scalars({
   'shuffle<T>(array(T)) -> array(T)': {
     doc: 'The elements in random order.',
     volatility: 'volatile',
-    lower: sql(([a]) => {
-      const drawn = `list_transform(${a}, lambda item_1: {'r': random(), 'e': item_1})`;
-      return `list_transform(list_sort(${drawn}), lambda item_1: item_1."e")`;
-    }),
+    // The order follows from one random number, because a TRY needs it drawn beforehand.
+    lower: sql(([list = '']) =>
+      boundBoth(list, 'random()', (a, seed) => {
+        const item = freshName('item', a);
+        const rank = `hash(hash(${seed}, ${item}_at))`;
+        const drawn = `list_transform(${a}, lambda ${item}, ${item}_at: {'r': ${rank}, 'e': ${item}})`;
+        return `list_transform(list_sort(${drawn}), lambda ${item}: ${item}."e")`;
+      }),
+    ),
   },
   'slice<T>(array(T), bigint, bigint) -> array(T)': {
     doc: 'The elements from a position, which counts from the end if it is negative, up to a number of elements.',

@@ -261,7 +261,7 @@ export const conditionalFunctions: readonly FunctionOverload[] = scalars({
     lower: SPECIAL,
   },
   'try<T>(T) -> T': {
-    doc: 'The value, or NULL where computing it fails.',
+    doc: 'The value, or NULL where computing it fails. It cannot contain a lambda that calls rand() or shuffle().',
     nulls: 'called',
     lower: SPECIAL,
   },

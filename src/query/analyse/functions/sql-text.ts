@@ -105,6 +105,14 @@ export function boundAll(
   });
 }
 
+/**
+ * A field of a struct, referred to by position because its name may come from the user. Without the
+ * cast, DuckDB would forget the field's type if the struct is a constant that evaluates to NULL.
+ */
+export function fieldText(struct: string, index: number, physical: string): string {
+  return `CAST(struct_extract_at(${struct}, ${index + 1}) AS ${physical})`;
+}
+
 /** A list of one value, which is NULL if the value is. */
 export function listOfOne(value: string): string {
   return bound(value, (x) => `(CASE WHEN ${x} IS NULL THEN NULL ELSE [${x}] END)`);

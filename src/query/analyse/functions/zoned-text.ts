@@ -1,5 +1,5 @@
 /** SQL that builds a `timestamp with time zone` from its parts, and takes one apart. */
-import { bound, boundAll, boundBoth } from './sql-text.ts';
+import { bound, boundAll, boundBoth, fieldText } from './sql-text.ts';
 
 export function zonedText(instant: string, zone: string): string {
   return boundBoth(
@@ -11,11 +11,11 @@ export function zonedText(instant: string, zone: string): string {
 }
 
 export function instantText(zoned: string): string {
-  return `struct_extract_at(${zoned}, 1)`;
+  return fieldText(zoned, 0, 'BIGINT');
 }
 
 export function zoneText(zoned: string): string {
-  return `struct_extract_at(${zoned}, 2)`;
+  return fieldText(zoned, 1, 'VARCHAR');
 }
 
 /** Calls a function with the instant, the zone and further arguments. */
