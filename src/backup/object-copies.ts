@@ -75,9 +75,8 @@ export class ObjectCopies {
   /** Like copyMissing(), for so few objects that each is looked up by itself. */
   copyIfGone(repository: Destination, objects: readonly CopiedObject[]): Promise<void> {
     return forEachLimited(objects, BACKUP_COPIES_AT_ONCE_MAX, async (object) => {
-      const keys = await listKeys(repository.objects, objectKey(object.key));
-      if (keys.length === 0) await this.#copy(repository, object);
-      else this.lost.delete(object.key);
+      if (await hasCopy(repository, object.key)) this.lost.delete(object.key);
+      else await this.#copy(repository, object);
     });
   }
 
@@ -207,7 +206,10 @@ export class ObjectCopies {
     const { key, bytes } = object;
     const direct = source && (await repository.objects.copyIfAbsent?.(objectKey(key), source, key));
     if (direct !== undefined) onCopied(bytes);
-    return this.#note(key, direct ?? (await this.#upload(repository, object, { replaces: false })));
+    const outcome = direct ?? (await this.#upload(repository, object, { replaces: false }));
+    if (outcome === 'stored' || outcome === 'present') return this.#note(key, outcome);
+    // The previous backup leader may have copied the object, which allows the original's deletion.
+    return this.#note(key, (await hasCopy(repository, key)) ? 'present' : outcome);
   }
 
   #note(key: string, outcome: CopyOutcome): CopyOutcome {
@@ -239,6 +241,10 @@ export class ObjectCopies {
       await removeIfThere(disk, path);
     }
   }
+}
+
+async function hasCopy({ objects }: Destination, key: string): Promise<boolean> {
+  return (await listKeys(objects, objectKey(key))).length > 0;
 }
 
 /** Returns a reader of the repository's copies, by the keys of their originals. */
