@@ -13,6 +13,7 @@ import {
 } from '../../src/maintenance/seal-protocol.ts';
 import type { Sealer } from '../../src/maintenance/sealer.ts';
 import type { Slabs } from '../../src/memory/api.ts';
+import { never } from './sim-logs.ts';
 import { type MemoryCounters, newMemoryCounters } from './sim-memory.ts';
 
 export type SealFault =
@@ -29,7 +30,8 @@ export class InPlaceSealer implements Sealer {
   readonly #slabs: Slabs;
   readonly #counters: MemoryCounters;
   #jobs = 0;
-  #sealing: Promise<unknown> = Promise.resolve();
+  readonly #running = new Set<Promise<unknown>>();
+  #isKilled = false;
 
   constructor(engine: Engine, slabs: Slabs, counters = newMemoryCounters()) {
     this.#engine = engine;
@@ -38,6 +40,7 @@ export class InPlaceSealer implements Sealer {
   }
 
   async seal(job: SealJob, pinObject?: PinObject): Promise<SealResult> {
+    if (this.#isKilled) return never();
     const { fault } = this;
     const number = ++this.#jobs;
     const usual = number % 5 === 0 ? 1 : undefined;
@@ -51,8 +54,8 @@ export class InPlaceSealer implements Sealer {
     const isTiny = number % 4 === 0 && fault?.kind !== 'large slices';
     const options = { checkpoint, pinObject, ...(isTiny && { pieceBytes: 2000 }) };
     const sealing = writeSealJob(this.#engineWith(fault), this.#slabs, job, options);
-    this.#sealing = sealing.catch(() => {});
-    return await sealing;
+    this.#running.add(sealing);
+    return await sealing.finally(() => this.#running.delete(sealing));
   }
 
   #engineWith(fault: SealFault | undefined): Engine {
@@ -71,8 +74,10 @@ export class InPlaceSealer implements Sealer {
     });
   }
 
-  async atRest(): Promise<void> {
-    await this.#sealing;
+  /** Starts no further job, and resolves when the running ones have ended. */
+  async kill(): Promise<void> {
+    this.#isKilled = true;
+    await Promise.allSettled(this.#running);
   }
 
   async stop(): Promise<void> {}

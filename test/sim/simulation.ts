@@ -495,7 +495,11 @@ class Simulation {
     await this.#settle();
     this.#ground.clock.advance(3_600_000);
     for (const model of this.#models.values()) model.passTime(this.#now);
-    await this.#settle();
+    // The sealer abandons some compactions, and the tile's further tasks then wait for a retry.
+    for (let abandoned = -1; abandoned < this.report.memory.abandonedCompactions; ) {
+      abandoned = this.report.memory.abandonedCompactions;
+      await this.#settle();
+    }
     await this.#compareAll();
     const { memory, catalog, log, scheduler } = this.#world;
     const faults = [...checkFreed(memory), ...checkTrimmed(log)];

@@ -220,7 +220,7 @@ export async function openWorld(ground: Ground): Promise<World> {
   const die = (): void => {
     isDead = true;
     logs.kill();
-    dying = Promise.all([objects.kill(), sealer.atRest()]);
+    dying = Promise.all([objects.kill(), sealer.kill()]);
   };
   let dying: Promise<unknown> = Promise.resolve();
   const parts = {
