@@ -6,15 +6,10 @@
 
 import fc from 'fast-check';
 import { test } from 'vitest';
+import { expectReferenceResult } from '../../../../test/differential/compare.ts';
 import { withDatabase } from '../../../../test/differential/database.ts';
 import { scaled } from '../../../../test/harness/scale.ts';
-import {
-  at,
-  expectSameRows,
-  FIRST,
-  rows,
-  write,
-} from '../../../../test/support/random-statements.ts';
+import { at, FIRST, rows, write } from '../../../../test/support/random-statements.ts';
 
 const OVER = 'OVER (PARTITION BY host, region, measure_name ORDER BY time)';
 const statement = fc
@@ -46,9 +41,12 @@ const statement = fc
   })
   .map(({ keys, aggregates, conditions, later }) => {
     const group = keys.length === 0 ? '' : ` GROUP BY ${keys.join(', ')}`;
-    return `SELECT ${[...keys, ...aggregates].join(', ')} FROM (
+    const sql = `SELECT ${[...keys, ...aggregates].join(', ')} FROM (
       SELECT *, d - lag(d) ${OVER} AS step, lag(d) ${OVER} AS earlier, lag(b) ${OVER} AS other
       FROM iot.sensors WHERE ${["host <> 'none'", ...conditions].join(' AND ')})${later}${group}`;
+    // The planner drops a window whose values nothing reads.
+    const needsWindow = [...aggregates, later].some((text) => /step|earlier|other/.test(text));
+    return { sql, needsWindow };
   });
 
 test('the window operator finds the same previous rows as SQL', async () => {
@@ -64,7 +62,12 @@ test('the window operator finds the same previous rows as SQL', async () => {
         await database.cacheObjects('sensors');
         const recent = all.filter(({ second }, at_) => second >= 2000 || isLate(at_));
         await write(database, [...recent, ...old.slice(0, 3)], 2);
-        for (const sql of asked) await expectSameRows(database, sql, { takes: ['series_windows'] });
+        for (const { sql, needsWindow } of asked)
+          await expectReferenceResult(
+            database,
+            sql,
+            needsWindow ? { takes: ['series_windows'] } : {},
+          );
       });
     }),
     { numRuns: scaled(8) },
