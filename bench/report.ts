@@ -2,7 +2,7 @@
  * `npm run bench -- report [--keep DIRECTORY [--resume]]`
  *
  * Runs the published benchmarks one after the other, and rewrites the tables of docs/benchmarks.md,
- * of the guide to clusters and of the README, and the chart. It takes over two hours on two cores,
+ * of the guide to clusters and of the README, and the chart. It takes about two hours on two cores,
  * needs root for `workers --cgroups`, and writes nothing unless all runs succeed.
  *
  *   --keep DIRECTORY   keeps the peers, the request bodies and the results of each run
