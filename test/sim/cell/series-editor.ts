@@ -30,6 +30,15 @@ interface OpenSeries {
   firstDeletionMs: number | undefined;
 }
 
+/** What a statement should do to a series. */
+interface Effect {
+  readonly after: SeriesRows;
+  /** The rows after a second execution, if that changes them. */
+  readonly afterTwice?: SeriesRows;
+  /** The number of changed rows that the statement should report. */
+  readonly count?: number;
+}
+
 export class SeriesEditor {
   readonly #table: SharedTable;
   readonly #name: string;
@@ -207,10 +216,11 @@ export class SeriesEditor {
 
   async #update(series: OpenSeries): Promise<void> {
     const { where, times } = this.#condition(series);
-    const after = new Map(series.model.rows);
-    for (const time of times) after.set(time, after.get(time)! + 1_000_000);
+    const updated = (rows: SeriesRows): SeriesRows =>
+      new Map([...rows, ...times.map((time) => [time, rows.get(time)! + 1_000_000] as const)]);
+    const after = updated(series.model.rows);
     const sql = `UPDATE ${SHARED_TABLE} SET v = v + 1000000 WHERE ${where}`;
-    await this.#change(series, sql, { after, count: times.length });
+    await this.#change(series, sql, { after, afterTwice: updated(after), count: times.length });
   }
 
   /** Updates rows that are still hot, and so share their next object with rows of a new dimension. */
@@ -254,17 +264,20 @@ export class SeriesEditor {
     if (result !== undefined) this.#onErased(host);
   }
 
-  /** Executes a statement that should leave the rows `after`, and report `count` changed rows. */
   async #change(
     { model }: OpenSeries,
     sql: string,
-    { after, count }: { readonly after: SeriesRows; readonly count?: number },
+    { after, afterTwice = after, count }: Effect,
   ): Promise<Executed> {
+    const { leaptMs } = this.#table.sdk;
     const executed = await this.#table.execute(sql);
-    const { result } = executed;
+    const { result, isClean } = executed;
     model.states = result === undefined ? [model.rows, after] : [after];
-    if (result === undefined) this.#open = undefined;
-    if (result !== undefined && count !== undefined && Number(result['rows']) !== count) {
+    // A duplicate that is on its way while hours pass arrives when its token has been forgotten.
+    const mayRunTwice = !isClean && this.#table.sdk.leaptMs !== leaptMs;
+    if (mayRunTwice) model.states = [...model.states, afterTwice];
+    if (result === undefined || mayRunTwice) this.#open = undefined;
+    else if (count !== undefined && Number(result['rows']) !== count) {
       this.#table.violations.push(`${result['rows']} rows are changed, not ${count}, by ${sql}`);
     }
     return executed;
