@@ -19,6 +19,7 @@
  * (schema-additions.ts). A lookup by name computes one hash.
  */
 import { assertDefined } from '../base/assert.ts';
+import { SLOT_DIMENSION } from '../base/names.ts';
 import { PersistentMap } from '../base/persistent-map.ts';
 import type { MeasureType, StoredType } from '../base/types.ts';
 import {
@@ -133,6 +134,14 @@ export class TableSchema {
     scalarTypes: new Set(),
     comments: new Map(),
   });
+
+  /**
+   * Whether a row without dimensions is kept beside any other, also by ON CONFLICT. That is so
+   * unless the table has a primary key, or has no dimensions and is thus keyed by its time alone.
+   */
+  get hasOptionalKey(): boolean {
+    return !this.traits?.hasKey && this.dimensions.some((name) => name !== SLOT_DIMENSION);
+  }
 
   /** Resolves a current or former dimension name. */
   dimensionId(name: string): number | undefined {

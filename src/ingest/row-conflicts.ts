@@ -136,7 +136,8 @@ export class ConflictingWrite {
   #admitted(firstId: bigint): readonly PendingRow[] {
     const batch = this.#batch;
     const { isAppendOnly, hasKey, isLookup } = this.#schema.traits ?? {};
-    const appendsKeyless = !hasKey && batch.settings.onConflict === undefined;
+    const appendsKeyless =
+      batch.settings.onConflict === undefined ? !hasKey : this.#schema.hasOptionalKey;
     const [{ position }, { places }] = [batch, batch.settings];
     const pending: PendingRow[] = [];
     for (let row = 0; row < batch.records; row++) {

@@ -462,3 +462,27 @@ test.each([
 ])('the error of SELECT %s names its equivalent', async (rest, equivalent) => {
   await expect(run(`SELECT ${rest}`)).rejects.toThrow(equivalent);
 });
+
+test.each([
+  ['DO NOTHING', 'a,1 ,2 ,3 ,4 ,4'],
+  ['DO UPDATE', 'a,5 ,2 ,3 ,4 ,4'],
+  ['DO UPDATE SET cents = cents + excluded.cents', 'a,6 ,2 ,3 ,4 ,4'],
+])('rows without any dimension have no key, so ON CONFLICT %s adds them', async (action, rows) => {
+  const at = `from_milliseconds(${await run('SELECT to_milliseconds(now())')})`;
+  const orders = 'SELECT coupon, cents FROM db.coupons ORDER BY coupon, cents';
+  await run(
+    'CREATE TABLE db.coupons (time timestamp, coupon varchar, cents bigint)',
+    `INSERT INTO db.coupons VALUES (${at}, 'a', 1), (${at}, NULL, 2)`,
+  );
+  const [id] = await clocked.rows(
+    `INSERT INTO db.coupons VALUES (${at}, NULL, 3), (${at}, 'a', 5), (${at}, NULL, 4), (${at}, NULL, 4)
+     ON CONFLICT ${action} RETURNING mutation_id`,
+  );
+  expect(await run(orders)).toBe(rows);
+  expect(await run(`UNDO IMPORT '${id![1]}' FROM db.coupons`, orders)).toBe('a,1 ,2');
+  await run(
+    `INSERT INTO db.coupons (time, cents) VALUES (${at}, 7), (${at}, 7) ON CONFLICT ${action}`,
+  );
+  expect(await run(orders)).toBe('a,1 ,2 ,7 ,7');
+  await run('DROP TABLE db.coupons');
+});

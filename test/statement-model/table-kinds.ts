@@ -16,6 +16,8 @@ const KINDS = {
   appended:
     "(day timestamp, id integer, v bigint) WITH (dimensions = ARRAY['id'], append_only = true)",
   keyless: '(id integer, v bigint)',
+  /** A row has a key unless its id is NULL. */
+  nullable: "(day timestamp, id integer, v bigint) WITH (dimensions = ARRAY['id'])",
 };
 
 /** What each clause makes of a stored and a proposed value. */
@@ -43,22 +45,28 @@ export async function alterDatabase(context: Context): Promise<void> {
     // A time column that is only guessed does not make rows expire.
     const hasDeclaredTime = /KEY \(day|time_column/.test(definition);
     expect(created!.includes(`retention = '${days}d'`)).toBe(hasDeclaredTime);
-    await changeRows(context, table, definition);
+    await changeRows(context, table, kind as keyof typeof KINDS);
     await server.execute(`DROP TABLE ${table}`);
   }
   await server.execute(`DROP SCHEMA ${database}`);
 }
 
-async function changeRows(context: Context, table: string, definition: string): Promise<void> {
+async function changeRows(
+  context: Context,
+  table: string,
+  kind: keyof typeof KINDS,
+): Promise<void> {
   const { server } = context;
-  const [hasKey, hasTime] = ['KEY', 'day'].map((word) => definition.includes(word));
+  const hasKey = kind !== 'appended' && kind !== 'keyless';
+  const hasTime = KINDS[kind].includes('day');
+  const keys = kind === 'nullable' ? ['1', '2', 'NULL', 'NULL'] : ['1', '2', '3', '4'];
   const [now] = await server.list('SELECT to_milliseconds(now())');
   let rows: Row[] = [];
   for (let step = 0; step < 5; step++) {
     const time = hasTime
       ? `from_milliseconds(${Number(now) + context.pick([-2, 40]) * 86_400_000}), `
       : '';
-    const ids = context.shuffled(hasKey ? [1, 2, 3, 4] : [1, 1, 1, 2]).slice(1);
+    const ids = context.shuffled(hasKey ? keys : ['1', '1', '1', '2']).slice(1);
     const added = ids.map((id) => ({ key: time + id, v: context.integer(3) }));
     const [clause, resolve] = context.pick(Object.entries(CONFLICTS));
     const values = added.map(({ key, v }) => `(${key}, ${v})`).join(', ');
@@ -67,7 +75,8 @@ async function changeRows(context: Context, table: string, definition: string): 
       `INSERT INTO ${table} VALUES ${values}${hasKey ? ` ON CONFLICT ${clause}` : ''}`,
     );
     for (const row of added) {
-      const at = hasKey ? rows.findIndex(({ key }) => key === row.key) : -1;
+      const canConflict = hasKey && !row.key.endsWith('NULL');
+      const at = canConflict ? rows.findIndex(({ key }) => key === row.key) : -1;
       if (at < 0) rows.push(row);
       else rows[at] = { ...row, v: resolve(rows[at]!.v, row.v) };
     }
@@ -79,7 +88,8 @@ async function changeRows(context: Context, table: string, definition: string): 
       rows = rows.map(({ key, v }) => ({ key, v: v + Number(key.endsWith('1')) }));
     }
     const found = (await server.query(`SELECT * FROM ${table}`)).rows.map(
-      ({ cells: { day, id, v } }) => `${hasTime ? `from_milliseconds(${day}), ` : ''}${id}: ${v}`,
+      ({ cells: { day, id, v } }) =>
+        `${hasTime ? `from_milliseconds(${day}), ` : ''}${id ?? 'NULL'}: ${v}`,
     );
     expect(found.sort()).toEqual(rows.map(({ key, v }) => `${key}: ${v}`).sort());
   }

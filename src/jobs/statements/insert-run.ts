@@ -120,7 +120,8 @@ export class InsertRun {
   async #copyRows(): Promise<void> {
     const { columns, pages, onConflict } = this.#request;
     const writer = this.#writer;
-    const [only = DEFAULT_MEASURE_NAME, other] = this.#table.schema.measureNames;
+    const { measureNames, hasOptionalKey } = this.#table.schema;
+    const [only = DEFAULT_MEASURE_NAME, other] = measureNames;
     const records = new ValueRecords(columns, other === undefined ? only : undefined);
     const rowsPerTurn = Math.ceil(VALUES_PER_TURN / columns.length);
     let previous: ResultRow | undefined;
@@ -131,7 +132,8 @@ export class InsertRun {
         if (this.#rejection !== undefined) throw this.#rejection;
         this.#signal.throwIfAborted();
         if (previous && records.haveSameKey(previous, row)) throw validation(AFFECTED_TWICE);
-        if (onConflict === 'replace') previous = row;
+        if (onConflict === 'replace' && (!hasOptionalKey || records.hasDimensions(row)))
+          previous = row;
         const reason = records.add(row, writer, number);
         if (reason !== undefined) throw this.#reject(reason, number);
         this.#noteTime(records.timeOf(row) as bigint);

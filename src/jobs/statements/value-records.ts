@@ -49,6 +49,10 @@ export class ValueRecords {
     return this.#timeIndex < 0 ? LOOKUP_TIME : row[this.#timeIndex];
   }
 
+  hasDimensions(row: ResultRow): boolean {
+    return this.#dimensions.some(({ index }) => row[index] !== null);
+  }
+
   haveSameKey(a: ResultRow, b: ResultRow): boolean {
     const nameOf = (row: ResultRow) => row[this.#measureNameIndex] ?? this.#defaultMeasureName;
     return this.#keyIndexes.every((at) => a[at] === b[at]) && nameOf(a) === nameOf(b);

@@ -156,6 +156,12 @@ function merged(
       const either = [own, literal(defaultMeasureName, type)];
       return operation('=', [{ kind: 'coalesce', type, values: either }, other], at);
     });
+  const dimensions = values.filter(({ target }) => target.kind === 'dimension');
+  // A row whose dimensions are all NULL has no key, and so matches no stored row.
+  if (!traits?.hasKey && dimensions.length > 0) {
+    const areNull = dimensions.map(({ column }) => isNull(columnExpression(column)));
+    matches.push({ kind: 'not', type: BOOLEAN, value: conjunction(areNull)! });
+  }
   const found = { column: analysis.column(BOOLEAN), expression: literal(true, BOOLEAN) };
   const right: Relation = { kind: 'extend', input: table, additions: [found] };
   const on = conjunction(matches)!;
