@@ -39,13 +39,19 @@ export function hasEarlierAttempts(fencingTokens: string): boolean {
   return fencingTokens.includes('!');
 }
 
-/** A gateway adds the times of its first attempt and of this one. Earlier releases ignore them. */
-export function withAttemptTimes(fencingTokens: string, firstMs: number, nowMs: number): string {
-  return `${fencingTokens};at=${Math.floor(firstMs)}/${Math.floor(nowMs)}`;
+/**
+ * A gateway adds the times of its first attempt and of this one in milliseconds, and then the
+ * remaining microseconds of the first. Earlier releases ignore the parts that they do not know.
+ */
+export function withAttemptTimes(tokens: string, firstMicros: number, nowMs: number): string {
+  return `${tokens};at=${Math.floor(firstMicros / 1000)}/${Math.floor(nowMs)};us=${firstMicros % 1000}`;
 }
 
 /** Returns undefined unless the gateway's clock agrees with `nowMs`, as those of members must. */
-export function firstAttemptMs(fencingTokens: string, nowMs: number): number | undefined {
-  const [, firstMs, sentMs] = /;at=(\d{13})\/(\d{13})/.exec(fencingTokens) ?? [];
-  return Math.abs(Number(sentMs) - nowMs) <= CLOCK_OFF_MS_MAX ? Number(firstMs) : undefined;
+export function firstAttemptMicros(fencingTokens: string, nowMs: number): number | undefined {
+  const [, firstMs, sentMs, micros = 0] = ATTEMPT_TIMES.exec(fencingTokens) ?? [];
+  const agrees = Math.abs(Number(sentMs) - nowMs) <= CLOCK_OFF_MS_MAX;
+  return agrees ? Number(firstMs) * 1000 + Number(micros) : undefined;
 }
+
+const ATTEMPT_TIMES = /;at=(\d{13})\/(\d{13})(?:;us=(\d{1,3}))?/;

@@ -28,6 +28,8 @@ export type Outcome = MemberResponse | 'unreached' | 'broken';
 export interface ProxiedRequest {
   readonly outcome: Promise<Outcome>;
   hangUp(): void;
+  /** Closes the connection as soon as the whole request has been sent. */
+  hangUpOnceSent(): void;
 }
 
 export interface MemberCall {
@@ -102,7 +104,12 @@ export function proxyToMember(
   });
   if (body === undefined) incoming.pipe(sent);
   else sent.end(body);
-  return { outcome, hangUp: () => void sent.destroy() };
+  const hangUp = (): void => void sent.destroy();
+  const hangUpOnceSent = (): void => {
+    if (sent.writableFinished) hangUp();
+    else sent.once('finish', hangUp);
+  };
+  return { outcome, hangUp, hangUpOnceSent };
 }
 
 function responseOf(response: IncomingMessage, body: Uint8Array): MemberResponse {

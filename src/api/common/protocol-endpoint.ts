@@ -63,6 +63,8 @@ export interface ProtocolEndpoint {
   readonly noun: Noun;
   /** Rejects a request whose headers show that its body cannot be read. */
   refusesHead?(head: RequestHead): Refusal | undefined;
+  /** Whether the server supplies the time of a row. Absent if the protocol requires all times. */
+  readonly lacksTimes?: (body: Uint8Array) => Promise<boolean>;
   /** Performs the write, or returns a page for a read request. Failures throw ServiceError. */
   write(body: Uint8Array, head: RequestHead, deps: RequestDeps): Promise<WriteReport | HttpPage>;
   /** The response when everything is stored; by default a status without a body. */
@@ -105,7 +107,7 @@ export async function admissionError(
 
 export function endpointRoute(endpoint: ProtocolEndpoint, deps: EndpointContext): BufferedRoute {
   const { metrics } = deps;
-  const { protocol } = endpoint;
+  const { protocol, lacksTimes } = endpoint;
   const counted = (page: HttpPage): HttpPage => {
     metrics.requests.inc({ protocol, status: page.status });
     return page;
@@ -142,7 +144,14 @@ export function endpointRoute(endpoint: ProtocolEndpoint, deps: EndpointContext)
         isSentAgain: isSentAgain(head.headers),
         fencingTokens,
       };
-      const sent = { target: `${caller.accountId} ${head.url}`, body, fencingTokens, signal };
+      const sent = {
+        target: `${caller.accountId} ${head.url}`,
+        body,
+        fencingTokens,
+        signal,
+        isSentAgain: request.isSentAgain,
+        lacksTimes: lacksTimes && (() => lacksTimes(body)),
+      };
       return await account.identities.attempt(sent, async (identity) => {
         const writing = endpoint.write(body, head, { ...account, ...request, identity });
         const report = await writing.catch((error) => {

@@ -305,11 +305,14 @@ describe('OTLP', () => {
 
 describe('retries into an append-only table', () => {
   const URL = '/write?db=iot&rp=sensors';
-  /** Several batches of lines without times, some of which are equal. */
-  const BODY = Array.from({ length: 5000 }, (_, at) => `log,host=a\\ b v=${at % 4000}i`).join('\n');
+  /** Several batches of lines, some of which are equal. */
+  const bodyAt = (time: string) =>
+    Array.from({ length: 5000 }, (_, at) => `log,host=a\\ b v=${at % 4000}i ${time}`).join('\n');
+  const MARKED = { 'retry-attempt': '1' };
 
-  async function appending() {
+  async function appending(hasTimes = true) {
     const world = await opened();
+    const body = bodyAt(hasTimes ? `${nowS(world)}000000000` : '');
     const traits = { isAppendOnly: true };
     await world.catalog.own.updateTable({ database: 'iot', table: 'sensors', traits });
     const write = world.ingest.write.bind(world.ingest);
@@ -321,7 +324,7 @@ describe('retries into an append-only table', () => {
       });
     const post = async (...rest: [Record<string, string>?, AbortSignal?]) => {
       world.clock.set(world.clock.nowMs() + 1000);
-      return (await world.post(URL, BODY, ...rest)).status;
+      return (await world.post(URL, body, ...rest)).status;
     };
     const send = (body: string, headers: Record<string, string>) => world.post(URL, body, headers);
     const nowMs = () => Math.floor(world.clock.nowMs());
@@ -346,6 +349,20 @@ describe('retries into an append-only table', () => {
     afterBatch(() => client.abort());
     await post({}, client.signal);
     expect([await post(), count()]).toEqual([204, 5000]);
+  });
+
+  test('of lines without times are new rows, unless the client marks them', async () => {
+    const { post, count, afterBatch } = await appending(false);
+    const postAndLeave = (headers = {}) => {
+      const client = new AbortController();
+      afterBatch(() => client.abort());
+      return post(headers, client.signal);
+    };
+    await postAndLeave();
+    expect([await post(), count()]).toEqual([204, 10_000]);
+    await postAndLeave();
+    await postAndLeave(MARKED);
+    expect([await post(MARKED), count()]).toEqual([204, 15_000]);
   });
 
   test('are recognized by the tokens of a gateway, which another member may have seen', async () => {

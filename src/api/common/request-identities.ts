@@ -3,13 +3,14 @@
  *
  *     from a gateway    the token of the gateway's first attempt. Only it knows whether another
  *                       member has completed the request, so it remembers its failures itself
- *     from a client     that of an equal request which has failed or whose client has left, or else
- *                       a new one
+ *     from a client     that of the attempt which it repeats (unfinished-requests.ts), or else a
+ *                       new one
  */
 import { randomUUID } from 'node:crypto';
 import { isTransient, ServiceError } from '../../base/errors.ts';
-import { type Clock, ManualClock, nowNanos } from '../../host/clock.ts';
-import { firstAttemptMs, gatewayIdOf } from '../../host/sent-again.ts';
+import type { Clock } from '../../host/clock.ts';
+import { firstAttemptMicros, gatewayIdOf } from '../../host/sent-again.ts';
+import { RequestTimes } from './request-times.ts';
 import { type SentRequest, UnfinishedRequests } from './unfinished-requests.ts';
 
 /** What all attempts of a request have in common. */
@@ -18,7 +19,7 @@ export interface RequestIdentity {
   readonly origin: string;
   readonly isKnownOrigin?: true;
   /** The time of the first attempt, which records without a time of their own get. */
-  readonly nanos: bigint;
+  readonly micros: number;
 }
 
 interface ArrivedRequest extends SentRequest {
@@ -29,18 +30,19 @@ interface ArrivedRequest extends SentRequest {
 
 export class RequestIdentities {
   readonly #clock: Clock;
+  readonly #times: RequestTimes;
   readonly #unfinished: UnfinishedRequests<RequestIdentity>;
 
   constructor(clock: Clock) {
     this.#clock = clock;
+    this.#times = new RequestTimes(clock);
     this.#unfinished = new UnfinishedRequests(clock);
   }
 
   /** A manual clock stands still between attempts, and gateways do not follow it. */
-  #gatewayNanos({ fencingTokens }: ArrivedRequest): bigint | undefined {
-    if (this.#clock instanceof ManualClock) return undefined;
-    const ms = firstAttemptMs(fencingTokens, this.#clock.nowMs());
-    return ms === undefined ? undefined : BigInt(ms) * 1_000_000n;
+  #gatewayMicros({ fencingTokens }: ArrivedRequest): number | undefined {
+    if (this.#clock.isManual) return undefined;
+    return firstAttemptMicros(fencingTokens, this.#clock.nowMs());
   }
 
   /** Runs one attempt. A client that leaves may send its retry while `write` is still running. */
@@ -48,10 +50,10 @@ export class RequestIdentities {
     request: ArrivedRequest,
     write: (identity: RequestIdentity) => Promise<T>,
   ): Promise<T> {
-    const [origin, nanos] = [gatewayIdOf(request.fencingTokens), nowNanos(this.#clock)];
+    const [origin, micros] = [gatewayIdOf(request.fencingTokens), this.#times.nextMicros()];
     if (origin !== undefined)
-      return await write({ origin, nanos: this.#gatewayNanos(request) ?? nanos });
-    const identity = this.#unfinished.take(request) ?? { origin: randomUUID(), nanos };
+      return await write({ origin, micros: this.#gatewayMicros(request) ?? micros });
+    const identity = (await this.#unfinished.take(request)) ?? { origin: randomUUID(), micros };
     let isRemembered = false;
     const remember = (): void => {
       if (!isRemembered) this.#unfinished.add(request, { ...identity, isKnownOrigin: true });

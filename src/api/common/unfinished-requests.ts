@@ -3,6 +3,10 @@
  * whose client has left, may have stored some of its rows. If the same request arrives again, it
  * gets the identity of that attempt, and its rows find those that are stored.
  *
+ * An equal body proves a retry only if its rows have their own times. A sensor that sends
+ * `door open=1` twice reports two readings, unless it marks the second request as a retry. Without
+ * proof the request counts as new, because a duplicate can be deleted and a lost row is gone.
+ *
  * A request that has been answered is forgotten, so sending it again adds its rows again. Bodies
  * are hashed only after a failure, and while one of the same size is remembered.
  */
@@ -14,6 +18,10 @@ export interface SentRequest {
   /** Tells equal bodies for different destinations apart. */
   readonly target: string;
   readonly body: Uint8Array;
+  /** Whether the client has marked the request as a retry (host/sent-again.ts). */
+  readonly isSentAgain?: boolean;
+  /** Whether the server supplies the time of a row. Absent if the protocol requires all times. */
+  readonly lacksTimes?: (() => Promise<boolean>) | undefined;
 }
 
 interface Unfinished<Identity> {
@@ -39,8 +47,17 @@ export class UnfinishedRequests<Identity> {
     if (this.#requests.length > UNFINISHED_REQUESTS_MAX) this.#requests.shift();
   }
 
-  /** Returns the identity of an earlier attempt, which is then forgotten. */
-  take(request: SentRequest): Identity | undefined {
+  /**
+   * Returns the identity of the earlier attempt, or undefined if the request is new. An equal
+   * request is forgotten in both cases, because any later retry refers to this one.
+   */
+  async take(request: SentRequest): Promise<Identity | undefined> {
+    const earlier = this.#takeEqual(request);
+    if (earlier === undefined || request.isSentAgain) return earlier;
+    return (await request.lacksTimes?.()) ? undefined : earlier;
+  }
+
+  #takeEqual(request: SentRequest): Identity | undefined {
     const [oldest] = this.#requests;
     if (oldest === undefined) return undefined;
     const sinceMs = this.#clock.elapsedMs() - RETRY_AGE_MS_MAX;

@@ -4,6 +4,9 @@
  *
  * A request is admitted by its Content-Length, and counts as bulk if it has none. It then enters
  * the queue for the size that its body turns out to have when decompressed.
+ *
+ * A bulk request is dropped if its client has disconnected. A small one is stored nevertheless,
+ * because small devices close the connection without waiting for the response.
  */
 import { LINE_REQUESTS_BEGUN_MAX, SMALL_WRITE_BYTES_MAX } from '../../base/limits/requests.ts';
 import { RequestOrder, type RequestOrderOptions } from '../../host/request-order.ts';
@@ -28,7 +31,10 @@ export class WriteQueues {
       enter: (request) => {
         const queue = this.#forSize(request.bytes);
         if (queue !== admitting) admitting.withdraw(request.account);
-        return queue.enter(request);
+        const { account, bytes } = request;
+        return queue.enter(
+          queue === this.#small ? { account, bytes, isGone: () => false } : request,
+        );
       },
     };
   }

@@ -18,6 +18,7 @@ import { requireTable, writeBody } from '../common/write-body.ts';
 import { WriteReport } from '../common/write-report.ts';
 import { plainLines } from './encoding.ts';
 import { LINE_RULES, LineMemory, LineReader } from './line-reader.ts';
+import { hasLineWithoutTime } from './missing-times.ts';
 import { cutTo, type Precision, precisionOf } from './precision.ts';
 
 /** The routes of all three versions, which share one series cache. */
@@ -33,6 +34,7 @@ export function influxEndpoints(): readonly ProtocolEndpoint[] {
     bodyBytesMax: LINE_PROTOCOL_BODY_BYTES_MAX,
     path,
     failure,
+    lacksTimes: hasLineWithoutTime,
     write: (body, { query }, deps) => write(body, requested(query), { deps, memory }),
   });
   return [
@@ -66,7 +68,7 @@ async function write(
   requireTable(deps.caller, { database, table });
   await deps.tables.needDatabase(destination, deps.caller);
   const report = new WriteReport();
-  const now = fromBigInt(cutTo(precision, deps.identity.nanos));
+  const now = fromBigInt(cutTo(precision, BigInt(deps.identity.micros) * 1000n));
   const lines = await plainLines(body);
   const request = { ...LINE_RULES, bytes: lines.length, database, table, creates, report };
   const findTable = (name: string) => deps.catalog.findTable({ database, table: name });

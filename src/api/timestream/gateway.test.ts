@@ -2,7 +2,8 @@
 
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { type AddressInfo, connect } from 'node:net';
+import { gzipSync } from 'node:zlib';
 import { pino } from 'pino';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { InProcessBus } from '../../../test/support/in-process-bus.ts';
@@ -11,7 +12,7 @@ import { systemClock } from '../../host/clock.ts';
 import type { MemberRole } from '../../host/config/config.ts';
 import { createRegistry } from '../../host/metrics.ts';
 import { Outgoing } from '../../host/outgoing.ts';
-import { fencingTokensOf, gatewayIdOf } from '../../host/sent-again.ts';
+import { fencingTokensOf, firstAttemptMicros, gatewayIdOf } from '../../host/sent-again.ts';
 import { systemTimers } from '../../host/timers.ts';
 import { ApiServer } from '../../http/api-server.ts';
 import { gatewayMetrics, wireMetrics } from '../../http/metrics.ts';
@@ -92,17 +93,37 @@ const breaksWithinAnswer: Behaviour = (_, reply) => {
 const isSilent: Behaviour = () => {};
 
 describe('a gateway', () => {
-  it('gives the retry of a failed write the id of its first attempt, and a repetition a new one', async () => {
+  it.each([
+    ['with its own time', 'log v=1 5', {}, true],
+    ['without a time', 'log v=1', {}, false],
+    ['without a time, compressed', gzipSync('log v=1'), { 'Content-Encoding': 'gzip' }, false],
+    ['that is marked as a retry', 'log v=1', { 'Retry-Attempt': '1' }, true],
+  ])('knows whether a line %s repeats a failed write', async (_, body, headers, isRetry) => {
     const ids: (string | undefined)[] = [];
     const { url } = await newCluster((incoming, reply) => {
       ids.push(gatewayIdOf(fencingTokensOf(incoming.headers)));
       incoming.resume().on('end', () => reply.writeHead(ids.length < 3 ? 500 : 204).end());
     });
     for (const status of [500, 500, 204, 204]) {
-      const response = await fetch(`${url}/write?db=iot`, { method: 'POST', body: 'log v=1' });
+      const response = await fetch(`${url}/write?db=iot`, { method: 'POST', body, headers });
       expect(response.status).toBe(status);
     }
-    expect(ids.map((id) => id === ids[0])).toEqual([true, true, true, false]);
+    expect(ids.map((id) => id === ids[0])).toEqual([true, isRetry, isRetry, false]);
+  });
+
+  it('delivers the lines of a device that does not wait, each with a time of its own', async () => {
+    const times: (number | undefined)[] = [];
+    const { url } = await newCluster((incoming) => {
+      const tokens = fencingTokensOf(incoming.headers);
+      incoming.resume().on('end', () => times.push(firstAttemptMicros(tokens, Date.now())));
+    });
+    for (let device = 0; device < 50; device++) {
+      const socket = connect(Number(new URL(url).port), '127.0.0.1');
+      socket
+        .end('POST /write?db=iot HTTP/1.1\r\nHost: a\r\nContent-Length: 7\r\n\r\nlog v=1')
+        .resume();
+    }
+    await expect.poll(() => new Set(times).size).toBe(50);
   });
 
   it('passes on what the client sent, and what the member answered', async () => {

@@ -14,6 +14,9 @@
  * A write that has failed is remembered, so that the client's retry revokes its attempts, and is
  * recognized by them on any member (api/common/unfinished-requests.ts).
  *
+ * Small devices send line protocol and disconnect without waiting for the response. Such a request
+ * is still delivered to one member.
+ *
  * Arrow and Parquet results are relayed as they arrive, and are not retried once they have begun.
  *
  * A gateway does no authentication or authorization. It has neither keys nor policies; members
@@ -24,27 +27,33 @@ import { LRUCache } from 'lru-cache';
 import { ServiceError } from '../../base/errors.ts';
 import { GATEWAY_BREAKS_MAX, SHARD_WATCH_MS } from '../../base/limits/cluster.ts';
 import { QUERY_RETURN_MS_MAX } from '../../base/limits/query.ts';
-import { REMOTE_WRITE_BODY_BYTES_MAX, REQUEST_BODY_BYTES_MAX } from '../../base/limits/requests.ts';
+import {
+  REMOTE_WRITE_BODY_BYTES_MAX,
+  REQUEST_BODY_BYTES_MAX,
+  SMALL_WRITE_BYTES_MAX,
+} from '../../base/limits/requests.ts';
 import { WRITE_RESPONSE_MS_MAX } from '../../base/limits/write.ts';
 import { type Member, type MemberChoice, newAttempt } from '../../cluster/api.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Outgoing } from '../../host/outgoing.ts';
-import { FENCING_TOKENS, withAttemptTimes } from '../../host/sent-again.ts';
+import { FENCING_TOKENS, isSentAgain, withAttemptTimes } from '../../host/sent-again.ts';
 import type { Timers } from '../../host/timers.ts';
 import type { Exchange } from '../../http/exchange.ts';
 import type { HttpRequest } from '../../http/messages.ts';
 import type { GatewayMetrics } from '../../http/metrics.ts';
 import { type MemberResponse, type Outcome, proxyToMember } from '../../http/proxy-to-member.ts';
-import { readBody } from '../../http/read-body.ts';
+import { encodingOf, readBody } from '../../http/read-body.ts';
 import { pathOf } from '../../http/request-info.ts';
 import { unknownOperation } from '../../http/respond.ts';
 import type { RouteHandler } from '../../http/route.ts';
+import { RequestTimes } from '../common/request-times.ts';
 import { UnfinishedRequests } from '../common/unfinished-requests.ts';
+import { hasLineWithoutTime } from '../influx/missing-times.ts';
 import { RESULTS_PATH } from '../results/result-request.ts';
 import { relayResponse } from '../results/streamed-response.ts';
 import { isIdempotent } from './idempotency.ts';
 import { namedTableOf } from './named-table.ts';
-import { workloadOf } from './workload.ts';
+import { isLineProtocol, workloadOf } from './workload.ts';
 
 export interface GatewayOptions {
   readonly members: MemberChoice;
@@ -63,7 +72,7 @@ interface Call {
 
 interface Attempts {
   /** Lines without a time of their own get this one, in every attempt. */
-  readonly firstMs: number;
+  readonly firstMicros: number;
   revoked: string;
 }
 
@@ -93,10 +102,12 @@ export class Gateway implements RouteHandler {
   });
   /** The attempts of each write that its client may retry. */
   readonly #unfinished: UnfinishedRequests<Attempts>;
+  readonly #times: RequestTimes;
 
   constructor(options: GatewayOptions) {
     this.#options = options;
     this.#unfinished = new UnfinishedRequests(options.clock);
+    this.#times = new RequestTimes(options.clock);
   }
 
   async serve(exchange: Exchange): Promise<undefined> {
@@ -118,11 +129,17 @@ export class Gateway implements RouteHandler {
   /** Throws ServiceUnavailableException if no member responds. */
   async forward(call: Call): Promise<MemberResponse> {
     const { request, body, signal } = call;
-    const none = { firstMs: this.#options.clock.nowMs(), revoked: '' };
+    const none = { firstMicros: this.#times.nextMicros(), revoked: '' };
     const hasId = request.headers['amz-sdk-invocation-id'] !== undefined;
     if (hasId || workloadOf(request) !== 'ingest') return await this.#attempt(call, none);
-    const sent = { target: `${request.url}`, body };
-    const attempts = this.#unfinished.take(sent) ?? none;
+    const sent = {
+      target: `${request.url}`,
+      body,
+      isSentAgain: isSentAgain(request.headers),
+      lacksTimes: async () =>
+        isLineProtocol(request) && (await hasLineWithoutTime(body, encodingOf(request))),
+    };
+    const attempts = (await this.#unfinished.take(sent)) ?? none;
     let isAnswered = false;
     try {
       const response = await this.#attempt(call, attempts);
@@ -146,7 +163,8 @@ export class Gateway implements RouteHandler {
     let lastRejection: MemberResponse | undefined;
     let breaks = 0;
     let earlier = this.#earlier(call);
-    while (!call.signal.aborted) {
+    let mustDeliver = outlivesClient(call);
+    while (mustDeliver || !call.signal.aborted) {
       let member = earlier ?? members.choose(tried, route);
       if (lastRejection === undefined) member ??= members.choose(tried);
       earlier = undefined;
@@ -159,10 +177,11 @@ export class Gateway implements RouteHandler {
       }
       tried.add(member.url);
       const attempt = newAttempt(attempts.revoked);
-      const tokens = withAttemptTimes(attempt.tokens, attempts.firstMs, clock.nowMs());
+      const tokens = withAttemptTimes(attempt.tokens, attempts.firstMicros, clock.nowMs());
       const outcome = await this.#send(member, call, tokens);
       // Even a member that has responded may have given up on rows that it forwarded.
       if (outcome !== 'unreached') attempts.revoked = attempt.revoke(attempts.revoked);
+      mustDeliver &&= outcome === 'unreached';
       if (call.signal.aborted) this.#remember(call, member);
       if (typeof outcome === 'object') {
         if (outcome.status === OK && table !== undefined) members.accepted(member, table);
@@ -195,25 +214,22 @@ export class Gateway implements RouteHandler {
     }
   }
 
-  async #send(
-    member: Member,
-    { request, body, signal }: Call,
-    fencingTokens: string,
-  ): Promise<Outcome | 'silent'> {
+  async #send(member: Member, call: Call, fencingTokens: string): Promise<Outcome | 'silent'> {
+    const { request, body, signal } = call;
     const { members, timers, outgoing, metrics } = this.#options;
     const isRetryable = isIdempotent(request, body);
     // The member may be closing a keep-alive connection right now, which would leave it unknown
     // whether the request was received.
     const use = isRetryable ? 'kept' : 'single';
     const isStreamed = pathOf(request) === RESULTS_PATH;
-    const call = {
+    const memberCall = {
       body,
       outgoing,
       use,
       isStreamed,
       added: [FENCING_TOKENS, fencingTokens],
     } as const;
-    const { outcome, hangUp } = proxyToMember(member.url, request, call);
+    const { outcome, hangUp, hangUpOnceSent } = proxyToMember(member.url, request, memberCall);
     let isSilent = false;
     const giveUp = (): void => {
       isSilent = true;
@@ -222,9 +238,11 @@ export class Gateway implements RouteHandler {
     // A silent member may just be busy, so keep waiting if the request cannot be retried.
     const end = members.begin(member, isRetryable ? giveUp : () => {});
     const cancel = isRetryable ? () => {} : timers.after(WRITE_RESPONSE_MS_MAX, giveUp);
-    signal.addEventListener('abort', hangUp, { once: true });
+    const onAbort = outlivesClient(call) ? hangUpOnceSent : hangUp;
+    if (signal.aborted) onAbort();
+    signal.addEventListener('abort', onAbort, { once: true });
     const found = await outcome;
-    signal.removeEventListener('abort', hangUp);
+    signal.removeEventListener('abort', onAbort);
     cancel();
     // A stream is broken off, too, if its member becomes silent.
     if (typeof found === 'object' && found.stream) found.stream.once('close', end);
@@ -233,6 +251,11 @@ export class Gateway implements RouteHandler {
     if (!signal.aborted) metrics.requested.inc({ outcome: nameOf(result) });
     return result;
   }
+}
+
+/** Whether the request is delivered even if its client has disconnected. */
+function outlivesClient({ request, body }: Call): boolean {
+  return body.length <= SMALL_WRITE_BYTES_MAX && isLineProtocol(request);
 }
 
 function clientTokenOf({ body }: Call): string | undefined {

@@ -4,9 +4,9 @@ import type { HttpRequest } from '../../http/messages.ts';
 import { isS3Request } from '../s3/request-match.ts';
 import { operationOf } from './operations/table.ts';
 
-/** InfluxDB line protocol, Prometheus remote write and OTLP. */
-const WRITE_PATHS =
-  /^\/(write|api\/v2\/write|api\/v3\/write_lp|(prometheus\/[^?]+\/)?api\/v1(\/prom)?\/write|v1\/metrics)(\?|$)/;
+const LINE_PROTOCOL_PATHS = /^\/(write|api\/v2\/write|api\/v3\/write_lp)(\?|$)/;
+/** Prometheus remote write and OTLP. */
+const METRICS_PATHS = /^\/((prometheus\/[^?]+\/)?api\/v1(\/prom)?\/write|v1\/metrics)(\?|$)/;
 /** Prometheus remote read. The rest of /v1 is Trino, streamed results and the Iceberg catalog. */
 const QUERY_PATHS = /^\/(api\/v1(\/prom)?\/read(\?|$)|v1\/|prometheus\/.+\/api\/v1\/)/;
 
@@ -19,6 +19,10 @@ export function workloadOf(request: HttpRequest): Workload | undefined {
   if (target !== undefined) return operationOf(String(target))?.workload;
   // Uploads are mostly the files of batch loads, and downloads the results of UNLOAD.
   if (isS3Request(request)) return method === 'GET' || method === 'HEAD' ? 'query' : 'ingest';
-  if (WRITE_PATHS.test(url)) return 'ingest';
+  if (isLineProtocol(request) || METRICS_PATHS.test(url)) return 'ingest';
   return QUERY_PATHS.test(url) ? 'query' : undefined;
+}
+
+export function isLineProtocol({ url = '' }: HttpRequest): boolean {
+  return LINE_PROTOCOL_PATHS.test(url);
 }
