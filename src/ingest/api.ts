@@ -28,6 +28,7 @@ export type {
 } from './record-outcomes.ts';
 export { isValidVarcharSize, VALUE_LENGTH, valueCountError } from './record-rules.ts';
 export type { Rejections } from './rejection-log.ts';
+export type { StoredSeries } from './series-limits.ts';
 export { type RowGroup, storedRowsError } from './stored-rows.ts';
 export {
   ABSENT,

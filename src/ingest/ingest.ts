@@ -65,7 +65,7 @@ import {
 import { RecordStates } from './record-states.ts';
 import { RejectionLog } from './rejection-log.ts';
 import { AppendCounters, ConflictingWrite, isPlainWrite } from './row-conflicts.ts';
-import { SeriesLimits } from './series-limits.ts';
+import { SeriesLimits, type StoredSeries } from './series-limits.ts';
 import { type Fence, presentTable, type RowStoreOptions, storeRows } from './store-rows.ts';
 import { TableWrites } from './table-writes.ts';
 import { TileHolds } from './tile-holds.ts';
@@ -87,6 +87,11 @@ export interface IngestOptions {
   readonly losses?: LateLosses;
   /** Checks rows against sealed rows, for callers that request exact per-record outcomes. */
   readonly earlier?: EarlierRows;
+  /** Yields the series that have rows since a time. Without it, limits on series do not apply. */
+  readonly storedSeries?: (
+    table: TableEntry,
+    sinceMs: number,
+  ) => AsyncIterable<readonly StoredSeries[]>;
   /** Throws ServiceError if the tile must not get more rows. */
   readonly checkTile?: (tile: Tile) => void;
   readonly inlineManifest?: RowStoreOptions['inlineManifest'];
@@ -123,7 +128,9 @@ export class Ingest {
   readonly #catalog: Catalog;
   readonly #memory: MemoryStore;
   readonly #clock: Clock;
-  readonly #timers: Pick<Timers, 'sleep'> | undefined;
+  readonly #timers: IngestOptions['timers'];
+  readonly #logger: IngestOptions['logger'];
+  readonly #storedSeries: IngestOptions['storedSeries'];
   readonly #metrics: IngestMetrics | undefined;
   readonly #losses: LateLosses | undefined;
   readonly #earlier: EarlierRows | undefined;
@@ -148,6 +155,8 @@ export class Ingest {
     this.#memory = options.memory;
     this.#clock = options.clock;
     this.#timers = options.timers;
+    this.#logger = options.logger;
+    this.#storedSeries = options.storedSeries;
     this.#metrics =
       options.registry &&
       ingestMetrics(
@@ -169,9 +178,14 @@ export class Ingest {
       if (change.kind === 'table-deleted')
         for (const known of [this.#tables, this.#limits]) known.delete(change.table.id);
       if (change.kind === 'columns-renamed') this.#forgetNames(change.table.id);
-      if (change.kind === 'tiles-changed' && change.retyped !== undefined) {
-        this.#forgetNames(change.retyped);
-      }
+      if (
+        change.kind === 'table-updated' &&
+        !this.#limits.get(change.table.id)?.fits(change.table.schema)
+      )
+        this.#limits.delete(change.table.id);
+      if (change.kind !== 'tiles-changed') return;
+      if (change.retyped !== undefined) this.#forgetNames(change.retyped);
+      if (change.mutated !== undefined) this.#forgetSeries(change.mutated);
     });
   }
 
@@ -301,8 +315,24 @@ export class Ingest {
 
   /** Invalidates the table's caches, which are keyed by the old column names. */
   #forgetNames(table: TableId): void {
+    this.#limits.delete(table);
     const before = this.#tables.get(table);
     if (before !== undefined) this.#tables.set(table, before.renewed());
+  }
+
+  /** Has the series of a table counted again for its limits, because some may have lost their rows. */
+  #forgetSeries(table: TableId): void {
+    const entry = this.#catalog.tableById(table);
+    const owner = entry && this.#ownerOf(entry);
+    if (owner !== undefined) this.#limits.delete(owner.id);
+  }
+
+  /** Markers count among the series of their owner. */
+  #ownerOf(written: TableEntry): TableEntry | undefined {
+    const { account, database, name } = written;
+    const table = ownerOf(name);
+    if (table === name) return written;
+    return this.#catalog.forAccount(account).findTable({ database, table });
   }
 
   #checkCapacity(accountId: string): void {
@@ -347,6 +377,12 @@ export class Ingest {
     if (batch.settings.load !== '' && this.#hasOlderMembers(MUTATIONS_FORMAT))
       batch.settings.load = '';
     const nowMs = batch.settings.takenMs ?? this.#clock.nowMs();
+    const limits = only ? undefined : this.#limitsOf(table, nowMs);
+    const pendingRead = limits?.pendingRead();
+    if (pendingRead !== undefined) {
+      await pendingRead;
+      table = this.#refetchTable(table);
+    }
     const writes = this.#writesOf(table);
     rows.begin(batch.records);
 
@@ -354,11 +390,18 @@ export class Ingest {
       admitRecords(batch, rows, {
         table,
         writes,
-        limits: only ? undefined : this.#limitsOf(table, nowMs),
+        limits,
         window: new TimeWindow(table, nowMs, batch.settings),
         isCompatible: batch.settings.rules === 'store' && this.#hasOlderMembers(EXPIRY_FORMAT),
       });
     let additions = admit();
+    // The series may have rows that this process has not seen, unless it has only just looked.
+    const reading = limits && !pendingRead && countLimited(rows) > 0 && limits.readAgain();
+    if (reading) {
+      await reading;
+      table = this.#refetchTable(table);
+      additions = admit();
+    }
     if (this.#others !== undefined && hasCatalogRejection(rows)) {
       // Clients do not retry a rejection, and another member may have just altered the table.
       await this.#catalog.catchUp();
@@ -373,6 +416,12 @@ export class Ingest {
       table = this.#refetchTable(table);
       additions = admit();
     }
+    const limited = limits && !batch.settings.isProbe ? countLimited(rows) : 0;
+    if (limited > 0)
+      this.#metrics?.seriesLimited.inc(
+        { table: `${table.database}.${ownerOf(table.name)}` },
+        limited,
+      );
 
     const losers = await storeRows(
       batch,
@@ -411,16 +460,27 @@ export class Ingest {
     throw missingTable(table.name);
   }
 
-  /** Markers count among the series of their owner. */
   #limitsOf(written: TableEntry, nowMs: number): SeriesLimits | undefined {
-    const { account, database, name } = written;
-    const table = ownerOf(name);
-    const owner =
-      table === name ? written : this.#catalog.forAccount(account).findTable({ database, table });
+    const owner = this.#ownerOf(written);
     const traits = owner?.schema.traits;
-    if (!owner || !(traits?.seriesPerMetric || traits?.seriesPerJob)) return undefined;
-    if (!this.#limits.has(owner.id)) this.#limits.set(owner.id, new SeriesLimits());
-    return this.#limits.get(owner.id)!.update(traits, nowMs);
+    const storedSeries = this.#storedSeries;
+    if (!owner || !storedSeries || !(traits?.seriesPerMetric || traits?.seriesPerJob))
+      return undefined;
+    let limits = this.#limits.get(owner.id);
+    if (limits === undefined) {
+      limits = new SeriesLimits(owner.schema, {
+        clock: this.#clock,
+        timers: this.#timers,
+        read: (sinceMs) => storedSeries(this.#refetchTable(owner), sinceMs),
+        onReadFailed: (err) =>
+          this.#logger?.warn(
+            { err, database: owner.database, table: owner.name },
+            'failed to read the series for a limit',
+          ),
+      });
+      this.#limits.set(owner.id, limits);
+    }
+    return limits.update(owner.schema, nowMs);
   }
 
   #writesOf(table: TableEntry): TableWrites {
@@ -486,6 +546,13 @@ function hasCatalogRejection({ rejection, count }: RecordStates): boolean {
     if (CATALOG_REJECTIONS.includes(rejection[row]?.kind)) return true;
   }
   return false;
+}
+
+/** Counts the records that a limit on series has rejected. */
+function countLimited({ rejection, count }: RecordStates): number {
+  let limited = 0;
+  for (let row = 0; row < count; row++) if (rejection[row]?.isSeriesLimit) limited++;
+  return limited;
 }
 
 function schemaBusy(): ServiceError {

@@ -9,6 +9,7 @@ export interface IngestMetrics {
    * Outcomes are memory, magnetic, late_dropped, and rejected_ followed by the kind of rejection.
    */
   readonly records: Counter<'outcome'>;
+  readonly seriesLimited: Counter<'table'>;
   readonly duration: Histogram;
   readonly throttled: Counter<'reason'>;
   readonly delayed: Counter;
@@ -49,6 +50,12 @@ export function ingestMetrics(
       name: 'tessera_ingest_records_total',
       help: 'Records of write requests that did not fail as a whole, by outcome.',
       labelNames: ['outcome'],
+      registers,
+    }),
+    seriesLimited: new Counter({
+      name: 'tessera_ingest_series_limited_total',
+      help: 'Records that were rejected by series_per_metric or series_per_job, by table.',
+      labelNames: ['table'],
       registers,
     }),
     duration: new Histogram({

@@ -16,6 +16,8 @@ export interface Rejection {
   readonly kind: RejectionKind;
   readonly reason: string;
   readonly existingVersion?: bigint;
+  /** Present if the record would exceed the table's series_per_metric or series_per_job. */
+  readonly isSeriesLimit?: true;
 }
 
 export function seriesTooLarge(bytesMax: number): Rejection {

@@ -1,35 +1,88 @@
 /**
- * Limits the active series of each metric and of each job, so that one sender cannot take the
- * memory or the names of all others. Known series always pass. A process counts those that it has
- * received since it started, and forgets one that has been silent for a whole period.
+ * Limits the active series of each metric and of each job in one table, so that one sender cannot
+ * take the memory or the names of all others. Known series always pass.
+ *
+ * A series is known if this process has admitted it, or if the table has a recent row of it. That
+ * the process has not seen a series proves nothing, because it may have been written before a
+ * restart or through another member. So the table's recent series are read:
+ *
+ *   - before the first write. Ingest replaces this object after a deletion, which repeats that.
+ *   - before a series is rejected, unless a lasting flood has used up the time for reading.
+ *
+ * Nothing is rejected until a read has succeeded. Time is divided into periods of an hour, and a
+ * series is forgotten when it has been silent for a whole one.
  */
 import { hash53 } from '../base/hash.ts';
 import { ACTIVE_SERIES_MS } from '../base/limits/promql.ts';
+import {
+  SERIES_READ_BURST_MS,
+  SERIES_READ_SHARE,
+  SERIES_READ_WAIT_MS_MAX,
+} from '../base/limits/write.ts';
 import { SLOT_DIMENSION } from '../base/names.ts';
-import type { TableTraits } from '../catalog/api.ts';
+import type { TableSchema } from '../catalog/api.ts';
+import type { Clock } from '../host/clock.ts';
+import type { Timers } from '../host/timers.ts';
 import type { Series } from './batch/series.ts';
 import type { Rejection } from './reasons.ts';
+
+/** A series that has rows in a table. */
+export interface StoredSeries {
+  readonly measureName: string;
+  readonly dimensions: ReturnType<Series['dimensions']>;
+  /** The time of its newest row. */
+  readonly lastMs: number;
+}
+
+export interface SeriesLimitsOptions {
+  readonly clock: Pick<Clock, 'elapsedMs'>;
+  /** Without timers, writes wait for a read however long it takes. */
+  readonly timers?: Pick<Timers, 'after'> | undefined;
+  /** Yields the table's series that have rows since this time, a page at a time. */
+  readonly read: (sinceMs: number) => AsyncIterable<readonly StoredSeries[]>;
+  readonly onReadFailed: (error: unknown) => void;
+}
 
 /** The dimensions that name a job, in the order of precedence. */
 const JOB_NAMES = ['resource.service.name', 'service.name', 'job'];
 
-/** The last period of each series of a group, by its hash. */
+/** The active series of one metric or job: the last period of each, by its hash. */
 type Group = Map<number, number>;
 
 export class SeriesLimits {
+  readonly #options: SeriesLimitsOptions;
   readonly #groups = new Map<string, Group>();
   /** The cached series that have passed in this period. */
   #passed = new WeakSet<Series>();
   #period = 0;
-  #traits: TableTraits = {};
+  #schema: TableSchema;
+  #hasRead = false;
+  #isReading = false;
+  /** Present while writes wait for a read. */
+  #awaitedRead: Promise<void> | undefined;
+  /** The elapsed time from which another read may start. */
+  #readDueMs = Number.NEGATIVE_INFINITY;
+
+  constructor(schema: TableSchema, options: SeriesLimitsOptions) {
+    this.#schema = schema;
+    this.#options = options;
+  }
+
+  /** Whether the schema has the limits for which the series have been counted. */
+  fits({ traits }: TableSchema): boolean {
+    const own = this.#schema.traits;
+    return (
+      traits?.seriesPerMetric === own?.seriesPerMetric && traits?.seriesPerJob === own?.seriesPerJob
+    );
+  }
 
   /** To be called before the series of a request are checked. */
-  update(traits: TableTraits, nowMs: number): this {
-    const period = Math.floor(nowMs / ACTIVE_SERIES_MS);
-    if (traits !== this.#traits || period !== this.#period) this.#passed = new WeakSet();
-    this.#traits = traits;
+  update(schema: TableSchema, nowMs: number): this {
+    this.#schema = schema;
+    const period = periodOf(nowMs);
     if (period === this.#period) return this;
     this.#period = period;
+    this.#passed = new WeakSet();
     for (const [name, group] of this.#groups) {
       for (const [hash, last] of group) if (last < period - 1) group.delete(hash);
       if (group.size === 0) this.#groups.delete(name);
@@ -37,32 +90,92 @@ export class SeriesLimits {
     return this;
   }
 
+  /**
+   * Returns the read that a write has to wait for before it is checked, if there is one. All writes
+   * wait for a read that is running, so that they keep their order.
+   */
+  pendingRead(): Promise<void> | undefined {
+    return this.#hasRead ? this.#awaitedRead : this.readAgain();
+  }
+
+  /** Starts a read if one is allowed now. Resolves when it has ended or has taken too long. */
+  readAgain(): Promise<void> | undefined {
+    const { clock, timers } = this.#options;
+    if (this.#isReading || clock.elapsedMs() < this.#readDueMs) return this.#awaitedRead;
+    this.#awaitedRead = new Promise<void>((resolve) => {
+      const cancel = timers?.after(SERIES_READ_WAIT_MS_MAX, resolve);
+      void this.#read().then(resolve).then(cancel);
+    }).then(() => {
+      this.#awaitedRead = undefined;
+    });
+    return this.#awaitedRead;
+  }
+
   /** Counts the series unless it is rejected. */
   check(series: Series): Rejection | undefined {
     if (this.#passed.has(series)) return undefined;
-    const { measureName } = series.form;
-    const dimensions = series.dimensions().filter(({ name }) => name !== SLOT_DIMENSION);
+    const { hash, limits } = this.#limitsOf(series.form.measureName, series.dimensions());
+    const full = limits.find(({ group, max }) => group.size >= max && !group.has(hash));
+    if (full !== undefined && this.#hasRead) {
+      const reason = `The ${full.key} has ${full.max} active series, which is the series_per_${full.kind} of its table.`;
+      return { kind: 'limit', reason, isSeriesLimit: true };
+    }
+    for (const { key, group } of limits) this.#groups.set(key, group.set(hash, this.#period));
+    this.#passed.add(series);
+    return undefined;
+  }
+
+  async #read(): Promise<void> {
+    const { clock, read, onReadFailed } = this.#options;
+    const startMs = clock.elapsedMs();
+    // The time that earlier reads have left unused allows a burst of them.
+    const savedMs = SERIES_READ_BURST_MS / SERIES_READ_SHARE;
+    this.#isReading = true;
+    try {
+      for await (const page of read((this.#period - 1) * ACTIVE_SERIES_MS))
+        for (const series of page) this.#addStored(series);
+      this.#hasRead = true;
+      this.#readDueMs = Math.max(this.#readDueMs, startMs - savedMs);
+    } catch (error) {
+      onReadFailed(error);
+      this.#readDueMs = startMs + savedMs;
+    }
+    this.#readDueMs += (clock.elapsedMs() - startMs) / SERIES_READ_SHARE;
+    this.#isReading = false;
+  }
+
+  /** A stored series counts even if its group is full. */
+  #addStored({ measureName, dimensions, lastMs }: StoredSeries): void {
+    const { hash, limits } = this.#limitsOf(measureName, dimensions);
+    const period = Math.min(periodOf(lastMs), this.#period);
+    for (const { key, group } of limits)
+      this.#groups.set(key, group.set(hash, Math.max(period, group.get(hash) ?? period)));
+  }
+
+  /** Returns the hash of a series, and the limits that apply to it. */
+  #limitsOf(measureName: string, given: StoredSeries['dimensions']) {
+    const { formerNames, traits } = this.#schema;
+    // A sender may still use the former name of a dimension.
+    const dimensions = given
+      .filter(({ name }) => name !== SLOT_DIMENSION)
+      .map(({ name, value }) => ({ name: formerNames.get(name) ?? name, value }));
     const [job] = JOB_NAMES.flatMap(
       (each) => dimensions.find(({ name }) => name === each)?.value ?? [],
     );
     const hash = hash53(
       [measureName, ...dimensions.map(({ name, value }) => `${name}=${value}`).sort()].join('\0'),
     );
-    const { seriesPerMetric, seriesPerJob } = this.#traits;
     const limits = [
-      { kind: 'metric', name: measureName, max: seriesPerMetric },
-      { kind: 'job', name: job, max: job === undefined ? undefined : seriesPerJob },
+      { kind: 'metric', name: measureName, max: traits?.seriesPerMetric },
+      { kind: 'job', name: job, max: job === undefined ? undefined : traits?.seriesPerJob },
     ].flatMap(({ kind, name, max }) => {
       const key = `${kind} '${name}'`;
       return max ? { kind, key, max, group: this.#groups.get(key) ?? (new Map() as Group) } : [];
     });
-    const full = limits.find(({ group, max }) => group.size >= max && !group.has(hash));
-    if (full !== undefined) {
-      const reason = `The ${full.key} has ${full.max} active series, which is the series_per_${full.kind} of its table.`;
-      return { kind: 'limit', reason };
-    }
-    for (const { key, group } of limits) this.#groups.set(key, group.set(hash, this.#period));
-    this.#passed.add(series);
-    return undefined;
+    return { hash, limits };
   }
+}
+
+function periodOf(ms: number): number {
+  return Math.floor(ms / ACTIVE_SERIES_MS);
 }

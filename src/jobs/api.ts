@@ -15,3 +15,4 @@ export { atomicWrites, type WriteAtomically } from './statements/atomic-write.ts
 export { InsertRollbacks } from './statements/insert-rollbacks.ts';
 export { type StatementDeps, tableStatements } from './statements/table-statements.ts';
 export { whileWritesWait } from './statements/write-pause.ts';
+export { storedSeries } from './stored-series.ts';

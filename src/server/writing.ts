@@ -17,6 +17,7 @@ import {
   type InsertRollbacks,
   type QueryNotifications,
   type QueryScheduler,
+  storedSeries,
 } from '../jobs/api.ts';
 import { bucketReports, RejectedReports, ReportQueue, type ReportSink } from '../magnetic/api.ts';
 import {
@@ -219,6 +220,8 @@ function newIngest(
   { clock, platform, registry, config, logger }: ServerDeps,
   { cluster }: Storage,
   stores: Stores & {
+    readonly callers: Callers;
+    readonly queries: QueryService;
     readonly disk: DiskUsage;
     readonly losses: ReportQueue;
     readonly failing: FailingTiles;
@@ -237,6 +240,7 @@ function newIngest(
     overlapFinder,
     onFailed: (err) => logger.warn({ err }, 'failed to check rows for conflicts with an object'),
   });
+  const reading = { catalog, queries: stores.queries, creatorOf: stores.callers.creatorOf };
   return new Ingest({
     catalog,
     memory,
@@ -246,6 +250,7 @@ function newIngest(
     logger,
     losses,
     earlier,
+    storedSeries: (table, sinceMs) => storedSeries(reading, table, sinceMs),
     checkTile: (tile) => stores.failing.checkWrite(tile),
     inlineManifest: (manifest) => inlineManifest(stores, manifest),
     hasOlderMembers: (format) => olderMembers(format).length > 0,

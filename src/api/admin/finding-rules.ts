@@ -92,6 +92,23 @@ const SERVER_RULES: readonly Rule[] = [
     },
   },
   {
+    name: 'series-limited',
+    runbook: 'series-limited',
+    find(values) {
+      const metric = 'tessera_ingest_series_limited_total';
+      const tables = values
+        .labelled(metric, 'table', () => true)
+        .filter((table) => values.growth(metric, { table }) > 0);
+      if (tables.length === 0) return NOTHING;
+      return [
+        [
+          `A limit on the series of ${someOf(tables)} has rejected writes in the last ten minutes.`,
+          'Look for the metric or job in system.metadata.series, and repair its sender or raise the limit.',
+        ],
+      ];
+    },
+  },
+  {
     name: 'view-failing',
     runbook: 'view-failing',
     isShared: true,
@@ -141,11 +158,7 @@ const SERVER_RULES: readonly Rule[] = [
     find(values) {
       const advice = 'Search the log for “tile work failed”.';
       const tables = values.labelled('tessera_tiles_failing', 'table', (tiles) => tiles > 0);
-      if (tables.length > 0) {
-        const more = tables.length > TABLES_NAMED_MAX ? ' and other tables' : '';
-        const names = tables.slice(0, TABLES_NAMED_MAX).join(', ');
-        return [[`Background work on ${names}${more} is failing.`, advice]];
-      }
+      if (tables.length > 0) return [[`Background work on ${someOf(tables)} is failing.`, advice]];
       return values.growth('tessera_tile_work_failed_total') > FAILURES_MAX
         ? [['Background work on tiles has failed repeatedly in the last ten minutes.', advice]]
         : NOTHING;
@@ -346,4 +359,9 @@ export const RULES: readonly Rule[] = [...SERVER_RULES, ...CLUSTER_RULES];
 
 function percent(share: number): string {
   return `${Math.floor(share * 100)} %`;
+}
+
+function someOf(tables: readonly string[]): string {
+  const more = tables.length > TABLES_NAMED_MAX ? ' and other tables' : '';
+  return tables.slice(0, TABLES_NAMED_MAX).join(', ') + more;
 }

@@ -207,3 +207,13 @@ export const RETRY_AGE_MS_MAX = 15 * 60_000;
  * retries store no row twice. @public
  */
 export const UNFINISHED_REQUESTS_MAX = 10_000;
+
+/**
+ * How long writes wait while a table's recent series are read for its limits on series. Senders time
+ * out after a few seconds. The read continues, and the writes are checked without it. @public
+ */
+export const SERIES_READ_WAIT_MS_MAX = 2000;
+/** The share of time in which a table's recent series are read while a flood lasts. */
+export const SERIES_READ_SHARE = 0.1;
+/** The time that such reads may take back to back when a flood begins. */
+export const SERIES_READ_BURST_MS = 1000;
