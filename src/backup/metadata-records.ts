@@ -22,6 +22,7 @@ const MAINTENANCE: ReadonlySet<string> = new Set<CatalogRecord['kind']>([
   'tiles-offloaded',
   'manifest-inlined',
   'manifest-dropped',
+  'format-marked',
   'shards-fixed',
   'shards-added',
   'shard-owned',

@@ -42,6 +42,7 @@ function changedAccounts(
     case 'tiles-offloaded':
     case 'manifest-inlined':
     case 'manifest-dropped':
+    case 'format-marked':
     case 'shards-fixed':
     case 'shards-added':
     case 'shard-owned':

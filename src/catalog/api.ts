@@ -86,6 +86,7 @@ export { mergeLineRanges, mergeLoadErrors } from './fold-batch-loads.ts';
 export type { AccountDefinition } from './fold-placement.ts';
 export { isCurrentRefresh } from './fold-views.ts';
 export { type CatalogOptions, createCatalog } from './folded-catalog.ts';
+export { lacksMark } from './format-mark.ts';
 export { untilInsertsEnd } from './insert-waits.ts';
 export {
   type CommittedInsert,

@@ -83,6 +83,7 @@ function changeOf(
     case 'database-deleted':
     case 'tags-changed':
     case 'account-changed':
+    case 'format-marked':
     case 'shards-fixed':
     case 'scheduled-query-created':
     case 'scheduled-query-switched':

@@ -1,6 +1,6 @@
 /**
  * The catalog's MetadataModel: how records change the state, which record versions are supported,
- * and the snapshot format. Snapshots have version 13:
+ * and the snapshot format. Snapshots have version 14:
  *
  *     { databases: [DatabaseJson], account, scheduledQueries: [ScheduledQueryJson],
  *       batchLoads: [BatchLoadEntry], tables: [TableJson], tiles, next, shards, owners,
@@ -12,9 +12,11 @@
  * The first four fields belong to the default account, and those in `accounts` to the others. A
  * database's tables are derived from the table list. Maps are stored as lists of pairs.
  *
- * A state is written as the oldest version from 9 on that can hold it, so that earlier releases can
- * read it. Older versions remain readable. Each also lacks what the ones listed above it lack:
+ * A state is written as the oldest version from 9 on that can hold it and that its mark allows
+ * (format-mark.ts). Older versions remain readable. Each also lacks what the ones listed above it
+ * lack:
  *
+ *  13   the same fields, but not marked for release 0.7.0
  *  12   no downsampled views and no placements
  *  11   no table traits, calendar bins or retentions of databases
  *  10   no views
@@ -57,11 +59,12 @@ import {
 import { type AccountKey, OWN_ACCOUNT, type TableEntry } from './entries.ts';
 import { type Erasure, withRequest } from './erasures.ts';
 import { foldCatalog } from './fold-catalog.ts';
+import { markOfSnapshot, snapshotVersionOf } from './format-mark.ts';
 import { type Inserts, NO_INSERTS } from './inserts.ts';
 import type { Placement } from './placement.ts';
 import type { EpochKey } from './read-set.ts';
 import { needsSnapshot12, needsSnapshot13 } from './record-versions.ts';
-import type { CatalogRecord } from './records.ts';
+import { type CatalogRecord, RECORDS_FORMAT } from './records.ts';
 
 // @format metadata-snapshot
 interface CatalogJson extends AccountJson {
@@ -133,12 +136,13 @@ export const catalogModel: MetadataModel<CatalogState, CatalogRecord> = {
     'account-placed': 1,
     'account-received': 1,
     transaction: 1,
+    'format-marked': RECORDS_FORMAT,
   },
   snapshot: {
-    version: 13,
+    version: snapshotVersionOf(RECORDS_FORMAT),
     versionOf,
     toJson,
-    fromJson: (json) => fromJson(json as CatalogJson),
+    fromJson: (json, version) => fromJson(json as CatalogJson, version),
   },
 };
 
@@ -149,6 +153,7 @@ export const namedFilesCodec = {
 };
 
 function versionOf(state: CatalogState): number {
+  if (state.markedFormat > 0) return snapshotVersionOf(state.markedFormat);
   if (needsSnapshot13(state)) return 13;
   if (needsSnapshot12(state)) return 12;
   const { tables, earlierShards, tiles } = state;
@@ -181,7 +186,7 @@ function toJson(
   };
 }
 
-function fromJson(json: CatalogJson): CatalogState {
+function fromJson(json: CatalogJson, version: number): CatalogState {
   const tables = json.tables.map((table) => [table.id, tableFromJson(table)] as const);
   const tablesOf = new Map<string, TableEntry[]>();
   for (const [, table] of tables) {
@@ -200,6 +205,7 @@ function fromJson(json: CatalogJson): CatalogState {
   return {
     accounts: PersistentMap.of(accounts),
     areSeparate: json.areSeparate ?? false,
+    markedFormat: markOfSnapshot(version),
     changes: json.changes ?? [],
     epochs: new Map(json.epochs),
     erasures: json.erasures ?? erasuresOf(json.changes ?? []),

@@ -61,6 +61,8 @@ export interface CatalogState extends SharedState {
   readonly accounts: PersistentMap<AccountKey, AccountEntry>;
   /** Whether the catalog has started to use per-account databases. */
   readonly areSeparate: boolean;
+  /** Releases with a lower RECORDS_FORMAT refuse this state; 0 if it has no mark (format-mark.ts). */
+  readonly markedFormat: number;
   /** Recent mutations, used to deduplicate retries. */
   readonly changes: readonly CompletedMutation[];
   readonly epochs: ReadonlyMap<EpochKey, number>;
@@ -100,6 +102,7 @@ export const EMPTY_ACCOUNT: AccountEntry = {
 export const EMPTY_CATALOG: CatalogState = {
   accounts: PersistentMap.empty(),
   areSeparate: false,
+  markedFormat: 0,
   changes: [],
   epochs: new Map(),
   erasures: [],

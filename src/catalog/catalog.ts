@@ -311,6 +311,12 @@ export interface Catalog {
 
   recordErasure(progress: ErasureProgress): Promise<void>;
 
+  /**
+   * Makes the releases with a lower RECORDS_FORMAT refuse the metadata. Resolves with false if that
+   * is so already, or if this format has no mark.
+   */
+  markFormat(format: number): Promise<boolean>;
+
   /** Sets the number of shards if it has not been set yet, and returns the number that applies. */
   fixShards(shards: number): Promise<number>;
   /**

@@ -25,14 +25,16 @@ import { foldExpiry } from './fold-expiry.ts';
 import { foldPlaced, foldReceived } from './fold-placement.ts';
 import { foldTiles } from './fold-tiles.ts';
 import { foldViews } from './fold-views.ts';
+import { withMark } from './format-mark.ts';
 import { withInsertStep, withoutInsertsInto, withSealedRows } from './inserts.ts';
 import type { EpochKey } from './read-set.ts';
-import type {
-  AccountRecord,
-  CatalogRecord,
-  DatabaseGiven,
-  RowsChanged,
-  TileSealedRecord,
+import {
+  type AccountRecord,
+  type CatalogRecord,
+  type DatabaseGiven,
+  type RowsChanged,
+  type TileSealedRecord,
+  TRANSACTION_FORMAT,
 } from './records.ts';
 import { checkReadSet } from './tile-commit.ts';
 
@@ -76,7 +78,9 @@ export function foldCatalog(state: CatalogState, record: CatalogRecord): Catalog
       return withBookkeeping(withSchemaChange(withImports(changed, record), record), record);
     }
     case 'transaction':
-      return record.records.reduce(foldCatalog, state);
+      return record.records.reduce(foldCatalog, withMark(state, TRANSACTION_FORMAT));
+    case 'format-marked':
+      return withMark(state, record.v);
     case 'of-account':
       return foldAccount(state, record.account, record.record);
     case 'account-moved':

@@ -26,6 +26,7 @@ import { type AccountKey, OWN_ACCOUNT, type TableEntry } from './entries.ts';
 import type { ErasureProgress } from './erasures.ts';
 import { foldCatalog } from './fold-catalog.ts';
 import { FoldedAccount } from './folded-account.ts';
+import { lacksMark, markOf } from './format-mark.ts';
 import { accountIsMoving } from './placement.ts';
 import type { EpochKey } from './read-set.ts';
 import { type CommitsSince, RecentCommits } from './recent-commits.ts';
@@ -184,6 +185,15 @@ class FoldedCatalog implements Catalog {
   /** The position in the log keeps epochs ascending even if an older snapshot has lost them. */
   #nextEpoch({ epochs }: CatalogState, key: EpochKey): number {
     return Math.max((epochs.get(key) ?? 0) + 1, this.#metadata.position);
+  }
+
+  async markFormat(format: number): Promise<boolean> {
+    let isNew = false;
+    await this.#change((state) => {
+      isNew = lacksMark(state, format);
+      return isNew ? markOf(format) : undefined;
+    });
+    return isNew;
   }
 
   async fixShards(shards: number): Promise<number> {

@@ -38,9 +38,10 @@ import type {
 
 /**
  * Incremented for each new record kind, schemaless row column or use of the WAL that all members of
- * a cluster must support before any of them writes it. Members advertise the format they support.
+ * a cluster must support before any of them writes it, and at least once in each release. Members
+ * advertise the format they support, and the metadata is marked with it (format-mark.ts).
  */
-export const RECORDS_FORMAT = 11;
+export const RECORDS_FORMAT = 12;
 /** The first format that supports all record kinds written by statements. */
 export const MUTATIONS_FORMAT = 5;
 /** The first format in which members declare read sets and take part in erasures. */
@@ -432,6 +433,13 @@ export interface ManifestDropped extends TileCommit<'manifest-dropped'> {
   readonly tile: TileId;
 }
 
+/** Makes the releases with a lower RECORDS_FORMAT refuse the metadata (format-mark.ts). */
+export interface FormatMarked {
+  /** The format, which thus is a version that these releases do not know. */
+  readonly v: number;
+  readonly kind: 'format-marked';
+}
+
 /** Sets the number of shards with which a cluster starts. */
 export interface ShardsFixed extends RecordOf<'shards-fixed'> {
   readonly shards: number;
@@ -555,6 +563,7 @@ export type SingleRecord =
   | AccountReceived
   | DatabaseGiven
   | SchemaExtended
+  | FormatMarked
   | ShardsFixed
   | ShardsAdded
   | ShardOwned;

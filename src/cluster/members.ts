@@ -5,7 +5,7 @@
  * false suspicion, for example of a member that paused briefly, costs time but loses no rows.
  */
 import type { ShardId } from '../base/brand.ts';
-import { MEMBER_SILENCE_MS } from '../base/limits/cluster.ts';
+import { MEMBER_SILENCE_MS, MEMBER_UPGRADE_MS_MAX } from '../base/limits/cluster.ts';
 import { UnusableDependency } from '../base/unusable-dependency.ts';
 import { RECORDS_FORMAT } from '../catalog/api.ts';
 import type { Clock } from '../host/clock.ts';
@@ -155,6 +155,22 @@ export class Members {
   olderThan(format: number): readonly string[] {
     const older = this.present.filter(({ recordsFormat }) => recordsFormat < format);
     return older.map(({ name }) => name);
+  }
+
+  /**
+   * The highest RECORDS_FORMAT that all members support. A member that has stopped may come back
+   * with its old release, so it counts for a while, unless a new one has joined its zone since.
+   */
+  get commonFormat(): number {
+    const sinceMs = this.#options.clock.elapsedMs() - MEMBER_UPGRADE_MS_MAX;
+    const heard = this.#presence.heard.map((each) => ({ ...each, ...memberOf(each.heartbeat) }));
+    const expected = heard.filter(
+      ({ atMs, zone, name }) =>
+        atMs > sinceMs &&
+        name !== this.#options.self.name &&
+        !heard.some((other) => other.zone === zone && other.firstMs > atMs),
+    );
+    return Math.min(...[...this.present, ...expected].map(({ recordsFormat }) => recordsFormat));
   }
 
   /** All members ever seen, sorted by name. */

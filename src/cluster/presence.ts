@@ -21,6 +21,8 @@ export interface PresenceOptions {
 export interface Heard {
   readonly heartbeat: Heartbeat;
   readonly atMs: number;
+  /** When the first heartbeat of a process with this name arrived. */
+  readonly firstMs: number;
 }
 
 export class Presence {
@@ -37,7 +39,9 @@ export class Presence {
     this.#beatMs = clock.elapsedMs();
     this.#disposers = [
       bus.watch(role, (heartbeat) => {
-        this.#heard.set(heartbeat.member, { heartbeat, atMs: clock.elapsedMs() });
+        const atMs = clock.elapsedMs();
+        const firstMs = this.#heard.get(heartbeat.member)?.firstMs ?? atMs;
+        this.#heard.set(heartbeat.member, { heartbeat, atMs, firstMs });
       }),
       timers.every(MEMBER_HEARTBEAT_MS, () => this.beat()),
     ];

@@ -26,6 +26,7 @@ import type { RecoverySummary } from '../memory/api.ts';
 import type { QueryService, SnapshotLender } from '../query/execute/api.ts';
 import { ServerBackup } from './backup.ts';
 import { watchClock } from './clock-watch.ts';
+import { startMarking } from './compatibility.ts';
 import type { ServerDeps } from './deps.ts';
 import { callersOf } from './endpoints.ts';
 import { diskMetrics } from './metrics.ts';
@@ -144,6 +145,8 @@ export async function startMember<L extends Listener>(
   const writing = startWriting(context, storage, { ...stores, callers, ...deps });
   Object.assign(forMembers, { readFragments: reading.readFragments, ingest: writing.ingest });
   const recovered = await recover(context, stores, writing);
+  // A start that has failed before this point leaves the way back to the previous release open.
+  const marking = await startMarking(context, stores);
   await workerPool.started();
   await warm;
   // Statements run from here on, and this thread matches their patterns against series indexes.
@@ -171,7 +174,16 @@ export async function startMember<L extends Listener>(
   const unwatchClock = watchClock(context, rows);
   const bus = storage.cluster?.bus;
   const stopHints = bus && serveTableShards({ bus, self: rows.name, catalog, accountOf });
-  const running = { ...services, listener, backup, reading, unwatchClock, stopHints, moves };
+  const running = {
+    ...services,
+    listener,
+    backup,
+    reading,
+    unwatchClock,
+    stopHints,
+    moves,
+    marking,
+  };
   return { ...services, listener, keys, recovered, stop: () => stop(context, storage, running) };
 }
 
@@ -180,6 +192,7 @@ interface Running extends MemberServices {
   readonly backup: ServerBackup;
   readonly reading: Reading;
   readonly moves: Moves | undefined;
+  readonly marking: Awaited<ReturnType<typeof startMarking>>;
   readonly unwatchClock: () => void;
   readonly stopHints: (() => void) | undefined;
 }
@@ -189,6 +202,8 @@ async function stop(context: ServerDeps, storage: Storage, running: Running): Pr
   context.readiness.draining();
   running.unwatchClock();
   running.stopHints?.();
+  // Closing the metadata waits for a mark that is being written.
+  void running.marking?.stop();
   await stores.rows.leave();
   await listener.drain();
   queries.stop();

@@ -292,7 +292,7 @@ function labelledMetrics(registry: Registry, usage: () => ClusterUsage): void {
 export function compatibilityGauge(registry: Registry): Gauge<'release'> {
   return new Gauge({
     name: 'tessera_compatible_with',
-    help: '1 for the release to which `--compatible-with` keeps a rollback possible.',
+    help: '1 for the release to which `--compatible-with` keeps a rollback possible, and 0 if the data was already marked for a later one.',
     labelNames: ['release'],
     registers: [registry],
   });

@@ -6,7 +6,7 @@
 import type { LogIndex, ShardId } from '../base/brand.ts';
 import { SHARD_WATCH_MS } from '../base/limits/cluster.ts';
 import type { Catalog } from '../catalog/api.ts';
-import { MUTATIONS_FORMAT, SNAPSHOT_10_FORMAT } from '../catalog/api.ts';
+import { lacksMark, MUTATIONS_FORMAT, SNAPSHOT_10_FORMAT } from '../catalog/api.ts';
 import {
   CatalogBarrier,
   ClusterReaders,
@@ -59,8 +59,13 @@ export interface Rows {
   readonly catalogBarrier: CatalogBarrier | undefined;
   /** The other processes that hold and read rows; undefined for a single server. */
   readonly others: ClusterReaders | undefined;
-  /** Names of the members whose RECORDS_FORMAT is lower; by default than that of mutations. */
+  /**
+   * Names of the members whose RECORDS_FORMAT is lower; by default than that of mutations. This
+   * process counts as one until the metadata is marked with the format (compatibility.ts).
+   */
   olderMembers(format?: number): readonly string[];
+  /** Resolves with the highest RECORDS_FORMAT that all members support. */
+  commonFormat(): Promise<number>;
   /**
    * Whether all live members read metadata of version 10. An older member exits when it meets such
    * metadata, so none may be written otherwise.
@@ -138,7 +143,9 @@ export async function ownRows(
     peers: undefined,
     catalogBarrier: undefined,
     others: undefined,
-    olderMembers: (format = MUTATIONS_FORMAT) => (recordsFormat < format ? [report.name] : []),
+    olderMembers: (format = MUTATIONS_FORMAT) =>
+      recordsFormat < format || lacksMark(catalog.state, format) ? [report.name] : [],
+    commonFormat: () => Promise.resolve(recordsFormat),
     allReadVersion10: () => true,
     raiseShardCount: undefined,
     runsSchedules: () => isFirst(memory),
@@ -215,7 +222,14 @@ export async function shareRows(
     },
     others,
     catalogBarrier,
-    olderMembers: (format = MUTATIONS_FORMAT) => members.olderThan(format),
+    olderMembers(format = MUTATIONS_FORMAT) {
+      const older = members.olderThan(format);
+      return older.length === 0 && lacksMark(catalog.state, format) ? [self.name] : older;
+    },
+    async commonFormat() {
+      while (!members.hasHeardAll) await timers.sleep(SHARD_WATCH_MS);
+      return members.commonFormat;
+    },
     allReadVersion10: () =>
       members.hasHeardAll && members.olderThan(SNAPSHOT_10_FORMAT).length === 0,
     raiseShardCount: (total) =>

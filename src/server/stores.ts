@@ -107,7 +107,7 @@ function openRows(
   member: MemberOptions & { readonly catalog: Catalog },
 ): Promise<Rows> {
   const { config, logger, registry, platform } = deps;
-  const recordsFormat = announceRecordsFormat(deps);
+  const recordsFormat = announceRecordsFormat(deps, member.catalog);
   const memoryLimitBytes = config.memoryStoreBytesMax;
   const options = { ...member, memoryLimitBytes, recordsFormat, registry, logger };
   const { cluster } = config;

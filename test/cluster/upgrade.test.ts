@@ -42,6 +42,12 @@ test('a rolling upgrade from the previous release loses no row', needs('history'
   for (const { table } of TABLES) await first.createTable(table, { ...retention(3, 30), ...late });
   const all = TABLES.map((one) => new Traffic({ members, database: 'labs', writers: 1, ...one }));
 
+  const isMarked = () =>
+    members().some((member) => member.log().includes(`marked the cluster for ${version}`));
+  const expectWriting = async (): Promise<void> => {
+    const written = () => Math.min(...all.map(({ acknowledged }) => acknowledged.size));
+    await expect.poll(written, SLOW).toBeGreaterThan(written() + ROWS_PER_STAGE);
+  };
   const expectServing = async (upgraded: number): Promise<void> => {
     const versions = async () =>
       (await rowsOf(members()[0]!.query, 'SHOW MEMBERS')).map((row) =>
@@ -51,8 +57,7 @@ test('a rolling upgrade from the previous release loses no row', needs('history'
       at < upgraded ? version : PREVIOUS_RELEASE.version,
     );
     await expect.poll(versions, SLOW).toEqual(expected);
-    const written = () => Math.min(...all.map(({ acknowledged }) => acknowledged.size));
-    await expect.poll(written, SLOW).toBeGreaterThan(written() + ROWS_PER_STAGE);
+    await expectWriting();
   };
   await expectServing(0);
   await expect.poll(() => first.metric('tessera_magnetic_objects'), SLOW).toBeGreaterThan(0);
@@ -60,9 +65,23 @@ test('a rolling upgrade from the previous release loses no row', needs('history'
     const old = running.get(zone)!;
     running.delete(zone);
     expect(await old.stop()).toBe(0);
+    if (zone === CLUSTER_ZONES.at(-1)) {
+      // The cluster is not marked while its last old member is down, so that one can come back.
+      await expectWriting();
+      await start(zone, previous);
+      await expectServing(at);
+      const again = running.get(zone)!;
+      running.delete(zone);
+      expect(isMarked()).toBe(false);
+      expect(await again.stop()).toBe(0);
+    }
     await start(zone, PROGRAM);
     await expectServing(at + 1);
   }
+  await expect.poll(isMarked, SLOW).toBe(true);
+  await expect(parts.startProcess('member-d', 'a', FLAGS, { program: previous })).rejects.toThrow(
+    'this program knows',
+  );
 
   for (const traffic of all) {
     await traffic.stop();

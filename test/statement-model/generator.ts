@@ -22,6 +22,7 @@ import type { Context, Step } from './context.ts';
 import { crashDuring, crashDuringBulkInsert, REWRITING_KINDS, restart } from './crash-steps.ts';
 import { binOf, DAY_MS, MINUTE_MS } from './model.ts';
 import { deleteRows, insert, undelete, undeleteMutation, undoImport, update } from './row-steps.ts';
+import type { Server } from './server.ts';
 import { alterDatabase } from './table-kinds.ts';
 import { jump, reveal, setProperties, setWriteProperties } from './time-steps.ts';
 import {
@@ -142,7 +143,21 @@ export async function runSteps(context: Context): Promise<void> {
   while (context.model.databases.size < 2) await createDatabase(context);
   const extras = EXTRA_STEPS.flatMap(([step, count]) => Array<Step>(count).fill(step));
   const steps = context.shuffled([...Object.values(STATEMENTS), ...extras]);
-  for (const step of [createMaterializedView, ...steps]) {
+  await runInOrder(context, [createMaterializedView, ...steps]);
+}
+
+/**
+ * Continues a run on another release, which has to show the same rows, and to change them as the
+ * model says. The step on kinds of tables is left out, because it uses none of the stored ones.
+ */
+export async function continueOn(context: Context, release: Server['release']): Promise<void> {
+  context.server.release = release;
+  const steps = Object.values(STATEMENTS).filter((step) => step !== alterDatabase);
+  await runInOrder(context, [restart, ...context.shuffled([...steps, jump, jump])]);
+}
+
+async function runInOrder(context: Context, steps: readonly Step[]): Promise<void> {
+  for (const step of steps) {
     await ensureTables(context);
     await step(context);
   }

@@ -37,6 +37,8 @@ export class Server {
   readonly kinds = new Set<string>();
   /** This is reset when the crash happens. */
   crash: Crash | undefined;
+  /** What the next start runs. By default that is this release, without further flags. */
+  release: { readonly program?: string; readonly args?: readonly string[] } = {};
   #timeMs = 0;
   readonly #dataDir: string;
   #clocked!: ClockedServer;
@@ -48,7 +50,8 @@ export class Server {
   async start(): Promise<void> {
     this.#clocked = await startClockedServer({
       dataDir: this.#dataDir,
-      args: ['--query-workers', '1', '--request-threads', '0'],
+      program: this.release.program,
+      args: ['--query-workers', '1', '--request-threads', '0', ...(this.release.args ?? [])],
     });
   }
 

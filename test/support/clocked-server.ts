@@ -40,9 +40,11 @@ export async function startClockedServer(options: {
   readonly tileRows?: number;
   readonly dataDir?: string;
   readonly args?: readonly string[];
+  readonly program?: string | undefined;
 }): Promise<ClockedServer> {
-  const { tileRows = 100, dataDir, args = [] } = options;
+  const { tileRows = 100, dataDir, args = [], program } = options;
   const server = await startTessera({
+    ...(program !== undefined && { program }),
     ...(dataDir !== undefined && { dataDir }),
     args: ['--clock', 'manual', '--tile-rows', String(tileRows), ...args],
   });

@@ -5,8 +5,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { installed, runInstaller } from './installed-tools.ts';
 
-export const PREVIOUS_RELEASE = { version: '0.5.0', commit: '1c53dffc' } as const;
-/** The last release for which `--compatible-with` holds features back. */
+export const PREVIOUS_RELEASE = { version: '0.6.0', commit: '3347794d' } as const;
+/** This release would misread appended and upserted rows of later ones. */
+export const RELEASE_BEFORE_ARRIVAL = { version: '0.5.0', commit: '1c53dffc' } as const;
+/** The oldest release that `--compatible-with` accepts. */
 export const RELEASE_BEFORE_RETILING = { version: '0.4.0', commit: '2676a7c1' } as const;
 
 /** These packages are large, and the build of a release needs none of them. */

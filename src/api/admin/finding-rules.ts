@@ -210,6 +210,17 @@ const SERVER_RULES: readonly Rule[] = [
         ]),
   },
   {
+    name: 'rollback-impossible',
+    runbook: 'upgrade-held-back',
+    find: (values) =>
+      values
+        .labelled('tessera_compatible_with', 'release', (value) => value === 0)
+        .map((release) => [
+          `--compatible-with came too late: the data is marked for a later release, so ${release} refuses it.`,
+          'Remove the flag. To roll back, restore a backup from before the upgrade.',
+        ]),
+  },
+  {
     name: 'backup-failing',
     runbook: 'backup-failing',
     find(values) {

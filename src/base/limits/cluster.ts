@@ -14,6 +14,11 @@ export const MEMBER_HEARTBEAT_MS = 100;
  */
 export const MEMBER_SILENCE_MS = 600;
 /**
+ * How long a cluster waits for a stopped member of an earlier release before it finishes the upgrade
+ * without it. @public
+ */
+export const MEMBER_UPGRADE_MS_MAX = 15 * 60_000;
+/**
  * Time without a heartbeat after which the work of a worker is given up. One that uses all its
  * cores is often late, and slow fragments go to a second worker anyway.
  */

@@ -1,8 +1,9 @@
 /** The releases that `--compatible-with` accepts. */
-export type EarlierRelease = '0.4.0' | '0.5.0';
+export type EarlierRelease = '0.4.0' | '0.5.0' | '0.6.0';
 
 /** What an operator does without while a rollback to the release stays possible. */
 export const HELD_BACK: Readonly<Record<EarlierRelease, string>> = {
   '0.4.0': 'tables are not re-tiled, and sources of materialized views do not expire',
   '0.5.0': 'rows that cannot be sealed keep the WAL from being truncated',
+  '0.6.0': 'the data is not marked as upgraded',
 };

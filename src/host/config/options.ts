@@ -88,7 +88,7 @@ export const OPTIONS = [
   {
     name: 'compatible-with',
     type: 'choice',
-    choices: ['none', '0.4.0', '0.5.0'],
+    choices: ['none', '0.4.0', '0.5.0', '0.6.0'],
     default: 'none',
     description:
       'keep a rollback to this release possible, by holding back all that it cannot read',

@@ -1,0 +1,42 @@
+/**
+ * The mark that keeps an earlier release from opening data which it would misread
+ * (server/compatibility.ts). Every release refuses to start on a record or a snapshot that it does
+ * not know, so the mark is one of each:
+ *
+ *     RECORDS_FORMAT   release   record in the log              version of all later snapshots
+ *     11               0.6.0     a `transaction`, even empty    13
+ *     12               0.7.0     `format-marked`, version 12    14
+ *
+ * Release 0.6.0 has to accept its own mark, which is therefore a record that it already knows.
+ * Lower formats have no mark.
+ */
+import type { CatalogState } from './catalog-state.ts';
+import { type CatalogRecord, TRANSACTION_FORMAT } from './records.ts';
+
+/** The version of a marked state's snapshot is this much above its format. */
+const SNAPSHOT_VERSION_OFFSET = 2;
+
+/** Whether the metadata has to be marked before anything of this format is written. */
+export function lacksMark({ markedFormat }: CatalogState, format: number): boolean {
+  return format >= TRANSACTION_FORMAT && format > markedFormat;
+}
+
+export function markOf(format: number): CatalogRecord {
+  return format === TRANSACTION_FORMAT
+    ? { v: 1, kind: 'transaction', records: [] }
+    : { v: format, kind: 'format-marked' };
+}
+
+export function withMark(state: CatalogState, format: number): CatalogState {
+  return format > state.markedFormat ? { ...state, markedFormat: format } : state;
+}
+
+export function snapshotVersionOf(markedFormat: number): number {
+  return markedFormat + SNAPSHOT_VERSION_OFFSET;
+}
+
+/** Returns the marked format of a state that has been read from a snapshot of this version. */
+export function markOfSnapshot(version: number): number {
+  const format = version - SNAPSHOT_VERSION_OFFSET;
+  return format >= TRANSACTION_FORMAT ? format : 0;
+}
