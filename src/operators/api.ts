@@ -92,6 +92,7 @@ export {
   type FragmentsResponse,
 } from './fragment.ts';
 export {
+  arrivalIn,
   BIN_NANOS_MAX,
   BIN_NANOS_MIN,
   columnTypeOf,

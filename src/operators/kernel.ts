@@ -63,8 +63,9 @@ export type KernelAggregate<C = KernelColumn> =
   | { readonly kind: 'min' | 'max'; readonly column: Operand<C> }
   /**
    * The result is the column in the row with the smallest or largest time, where it may be NULL.
+   * `arrival` is a timestamp that orders rows with equal times, with NULL first.
    */
-  | { readonly kind: 'first' | 'last'; readonly column: C }
+  | { readonly kind: 'first' | 'last'; readonly column: C; readonly arrival?: C }
   /**
    * The result is the list of all values with their times. `column` is a double, bigint or
    * timestamp.
@@ -130,6 +131,12 @@ export function edgeOf(aggregate: KernelAggregate): Edge | undefined {
     default:
       return undefined;
   }
+}
+
+/** Returns the column that orders rows with equal times. It is the same for all aggregates. */
+export function arrivalIn(aggregates: readonly KernelAggregate[]): KernelColumn | undefined {
+  for (const each of aggregates) if ('arrival' in each) return each.arrival;
+  return undefined;
 }
 
 /** Returns whether the kernel reads at most the first or last row of each slice. */

@@ -1,6 +1,6 @@
 /**
  * Maps or counts the columns that a kernel references. In filters and kernels, these are
- * the non-computed values of the properties `column` and `x`.
+ * the non-computed values of the properties `column`, `x` and `arrival`.
  *
  * Filters and computed values are walked by reflection. That is slow, so the keys and aggregates,
  * which every small statement has, are read directly.
@@ -24,6 +24,7 @@ export function mapColumns<A, B>(kernel: ScanKernel<A>, map: (column: A) => B): 
     aggregates: aggregates.map((each) => {
       if (each.kind === 'count-rows') return each;
       const column = operand(each.column);
+      if ('arrival' in each) return { ...each, column, arrival: map(each.arrival) };
       return 'x' in each ? { ...each, column, x: operand(each.x) } : { ...each, column };
     }),
   } satisfies Record<keyof ScanKernel, unknown>;

@@ -29,10 +29,16 @@ export function needsLastRowsOnly(kernel: ScanKernel, request: RowBounds): boole
 }
 
 function isOfLastRow(aggregate: KernelAggregate): boolean {
-  if (aggregate.kind !== 'last' && aggregate.kind !== 'max') return false;
-  const { kind, column, ...rest } = aggregate;
+  if (aggregate.kind === 'last') {
+    // Appended rows of one time are stored in different series, so each of them is a last row.
+    const { kind: _kind, column: _column, arrival: _arrival, ...rest } = aggregate;
+    noOtherFields(rest);
+    return true;
+  }
+  if (aggregate.kind !== 'max') return false;
+  const { kind: _kind, column, ...rest } = aggregate;
   noOtherFields(rest);
-  return kind === 'last' || column.kind === 'time';
+  return column.kind === 'time';
 }
 
 /**

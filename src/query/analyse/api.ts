@@ -15,6 +15,7 @@ import {
   type NamedChange,
   rowsQuery,
 } from './change.ts';
+import { sortedForFiles } from './copy-order.ts';
 import { createdView, downsampledView } from './create-view.ts';
 import {
   analyseTableDefinition,
@@ -231,7 +232,8 @@ function unload(statement: ast.Unload, lookup: SchemaLookup): AnalysedStatement 
       value.kind === 'string-literal' &&
       /^parquet$/i.test(value.value),
   );
-  const unloaded = query(statement.query, lookup, isParquet ? 'parquet' : 'csv');
+  const rows = query(statement.query, lookup, isParquet ? 'parquet' : 'csv');
+  const unloaded = { ...rows, relation: sortedForFiles(rows.relation, rows.columns) };
   return { kind: 'unload', query: unloaded, unload: analyseUnload(statement, unloaded.columns) };
 }
 

@@ -3,18 +3,24 @@
  *
  * The condition must be equalities and one inequality between the two sides. Operands that are
  * expressions become columns of their side, so that later stages see only comparisons of columns.
+ *
+ * Of several appended rows with the nearest time, the nearest is the last to arrive if the join
+ * looks back, and the first if it looks ahead. The others are removed from the right side.
  */
+import { assertDefined } from '../../base/assert.ts';
 import type * as ast from '../parse/ast.ts';
 import type { Analysis } from './analysis.ts';
-import { conjunction } from './build.ts';
+import { arrivalKey, arrivalOf } from './arrival-order.ts';
+import { conjunction, literal } from './build.ts';
 import { conjunctsOf, isComparison, MIRRORED } from './conditions.ts';
 import { type AnalysedRelation, columnExpression } from './environment.ts';
 import { analysisError } from './errors.ts';
+import { overloadsOf } from './functions/registry.ts';
 import { operation } from './operators.ts';
 import { isCorrelated } from './outer-columns.ts';
 import { usesAny } from './tree.ts';
-import type { Comparison, ComputedColumn, Expression, Relation } from './typed.ts';
-import { displayType, innerTypes } from './types.ts';
+import type { Comparison, ComputedColumn, Expression, Relation, SortKey } from './typed.ts';
+import { BIGINT, displayType, innerTypes } from './types.ts';
 
 interface Sides {
   readonly node: ast.Join;
@@ -42,14 +48,21 @@ export function asofJoin(sides: Sides, condition: Expression): AnalysedRelation 
     additions[side]?.push({ column, expression });
     return columnExpression(column);
   };
-  const ofColumns = [...equalities, ...inequalities].map(({ operator, operands }) =>
-    operation(operator, operands.map(asColumn), at),
-  );
+  const compared = [...equalities, ...inequalities].map(({ operator, operands }) => ({
+    operator,
+    columns: operands.map(asColumn),
+  }));
+  const ofColumns = compared.map(({ operator, columns }) => operation(operator, columns, at));
+  const rightColumns = compared.map(({ columns }) => columns[1]!);
+  const candidates = extended(right.relation, additions[1]);
+  const { operator, operands } = inequalities[0]!;
+  const arrival = arrivalOf(operands[1]!, right.fields);
+  const order = arrival && arrivalKey(arrival, operator === '>' || operator === '>=');
   const relation: Relation = {
     kind: 'join',
     type: node.type === 'left' ? 'left' : 'inner',
     left: extended(left.relation, additions[0]),
-    right: extended(right.relation, additions[1]),
+    right: order ? firstOfEachKey(candidates, rightColumns, order, sides) : candidates,
     condition: conjunction(ofColumns) as Expression,
     lateral: false,
     asof: true,
@@ -58,6 +71,23 @@ export function asofJoin(sides: Sides, condition: Expression): AnalysedRelation 
     throw analysisError(at, 'ASOF JOIN cannot refer to columns of an enclosing query');
   }
   return { relation, fields: [...left.fields, ...right.fields] };
+}
+
+/** Keeps the first row in `order` of those with equal keys. plan/by-series recognises this form. */
+function firstOfEachKey(
+  input: Relation,
+  keys: readonly Expression[],
+  order: SortKey,
+  { node, analysis }: Sides,
+): Relation {
+  const column = analysis.column(BIGINT);
+  const overload = assertDefined(overloadsOf('row_number')[0], 'row_number()');
+  const call = { column, overload, arguments: [], distinct: false, ignoreNulls: false };
+  return {
+    kind: 'filter',
+    input: { kind: 'window', input, calls: [{ ...call, partitionBy: keys, orderBy: [order] }] },
+    condition: operation('=', [columnExpression(column), literal(1n, BIGINT)], node.at),
+  };
 }
 
 /** Returns a comparison between the two sides, with the operand of the left side first. */

@@ -5,6 +5,7 @@
  *     scan ─► filter ─► GROUP BY bin(time, width), other keys ─► HAVING ─► select list
  */
 import { BIN_ORIGIN_MS } from '../../base/downsampling.ts';
+import { ARRIVAL_COLUMN_NAME } from '../../base/hidden-columns.ts';
 import { VIEW_BIN_MS_MAX, VIEW_BIN_MS_MIN } from '../../base/limits/views.ts';
 import type { BinGrid } from '../../base/time/bins.ts';
 import type { StoredType } from '../../base/types.ts';
@@ -255,7 +256,10 @@ function storedColumns(
 function usedColumns(root: Relation, scan: Scan, { keys }: Shape['aggregate']): readonly string[] {
   const used = new Set(keys.map(({ id }) => id));
   walk(root, { expression: (each) => each.kind === 'column' && used.add(each.column) });
-  return scan.columns.flatMap(({ column, source }) => (used.has(column.id) ? source.name : []));
+  // The arrival is in no schema, so the view need not protect it against changes.
+  return scan.columns.flatMap(({ column, source: { name } }) =>
+    used.has(column.id) && name !== ARRIVAL_COLUMN_NAME ? name : [],
+  );
 }
 
 /** Returns the measure names to which a condition limits the rows, if it plainly does. */

@@ -12,13 +12,14 @@ import { STORED_TYPES, type StoredType } from '../../base/types.ts';
 import type * as ast from '../parse/api.ts';
 import type { Analysis } from './analysis.ts';
 import { canCoerce } from './coercion.ts';
+import { sortedForTable } from './copy-order.ts';
 import { existingTable, type NewTable, newTable } from './definitions.ts';
 import { analysisError } from './errors.ts';
 import { StoredNumbers, wholeNumber } from './exact-numbers.ts';
 import type { SchemaLookup, TableRef } from './schema-lookup.ts';
-import { sameName } from './scope.ts';
+import { type Field, sameName } from './scope.ts';
 import { BUILT_IN_COLUMNS, type TableColumn } from './table-columns.ts';
-import type { Column, ColumnId, ComputedColumn, Relation } from './typed.ts';
+import type { ColumnId, ComputedColumn, Relation } from './typed.ts';
 import { displayType, type ResultColumn } from './types.ts';
 import { checkConflictKey, upsertedRows } from './upsert.ts';
 
@@ -37,7 +38,7 @@ export interface Insertion {
 
 interface Source {
   readonly relation: Relation;
-  readonly columns: readonly (ResultColumn & { readonly column: Column })[];
+  readonly columns: readonly (ResultColumn & Pick<Field, 'column' | 'arrival'>)[];
   readonly lastColumn: ColumnId;
 }
 
@@ -216,7 +217,7 @@ function checkColumns(
 const DROP_ADVICE =
   '. If the column has no values that you need, ALTER TABLE … DROP COLUMN frees the name';
 
-/** Returns the query with its columns coerced to the types of the table's columns. */
+/** Returns the query with the types of the table's columns, and in the order for storing it. */
 function converted<Query extends Source>(
   query: Query,
   targets: readonly TableColumn[],
@@ -249,8 +250,10 @@ function converted<Query extends Source>(
     });
     return { ...output, column, type };
   });
-  if (additions.length === 0) return query;
-  const input: Relation = { kind: 'extend', input: query.relation, additions };
+  const time = query.columns[targets.findIndex(({ kind }) => kind === 'time')];
+  const relation = sortedForTable(query.relation, time);
+  if (additions.length === 0) return { ...query, relation };
+  const input: Relation = { kind: 'extend', input: relation, additions };
   const kept = [...new Map(columns.map(({ column }) => [column.id, column])).values()];
   const { lastColumn } = analysis;
   return { ...query, relation: { kind: 'project', input, columns: kept }, columns, lastColumn };

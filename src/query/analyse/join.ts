@@ -9,6 +9,7 @@
 import { assertNever } from '../../base/assert.ts';
 import type * as ast from '../parse/ast.ts';
 import type { Analysis } from './analysis.ts';
+import { arrivalOrNull } from './arrival-order.ts';
 import { asofJoin } from './asof-join.ts';
 import { coerce, conjunction } from './build.ts';
 import { commonSuperType } from './coercion.ts';
@@ -18,6 +19,7 @@ import { operation } from './operators.ts';
 import { type Field, resolveField, type Scope, sameName } from './scope.ts';
 import { anyWithin, subqueryOf } from './tree.ts';
 import type { ComputedColumn, Expression, Relation } from './typed.ts';
+import { BOOLEAN, TIMESTAMP } from './types.ts';
 
 export interface JoinOptions {
   readonly node: ast.Join;
@@ -88,12 +90,19 @@ function using(options: JoinOptions, criteria: ast.JoinUsing): AnalysedRelation 
 
   const additions: ComputedColumn[] = [];
   const merged = pairs.map(({ name, a, b }): Field => {
-    if (node.type !== 'full') return { ...(node.type === 'right' ? b : a), name, qualifier: [] };
+    if (node.type !== 'full') {
+      const [own, other] = node.type === 'right' ? [b, a] : [a, b];
+      const arrival = own.arrival ?? (isAsof ? undefined : other.arrival);
+      return { ...own, name, qualifier: [], ...(arrival && { arrival }) };
+    }
     const type = commonSuperType(a.column.type, b.column.type) ?? a.column.type;
     const values = [a, b].map((field) => coerce(columnExpression(field.column), type));
     const column = analysis.column(type);
     additions.push({ column, expression: { kind: 'coalesce', type, values } });
-    return { name, qualifier: [], column };
+    if ((a.arrival ?? b.arrival) === undefined) return { name, qualifier: [], column };
+    const arrival = analysis.column(TIMESTAMP);
+    additions.push({ column: arrival, expression: arrivalOfEither(a, b) });
+    return { name, qualifier: [], column, arrival };
   });
   const others = fields.filter(
     (field) => !criteria.columns.some(({ name }) => sameName(name, field.name ?? '')),
@@ -102,6 +111,14 @@ function using(options: JoinOptions, criteria: ast.JoinUsing): AnalysedRelation 
     relation: additions.length === 0 ? relation : { kind: 'extend', input: relation, additions },
     fields: [...merged, ...others],
   };
+}
+
+/** The arrival of a merged column in a FULL join. That of the left side takes precedence. */
+function arrivalOfEither(a: Field, b: Field): Expression {
+  if (!(a.arrival && b.arrival)) return arrivalOrNull(a.arrival ? a : b);
+  const when: Expression = { kind: 'is-null', type: BOOLEAN, value: columnExpression(a.column) };
+  const branches = [{ when, result: arrivalOrNull(b) }];
+  return { kind: 'case', type: TIMESTAMP, branches, otherwise: arrivalOrNull(a) };
 }
 
 function checkRepeats({ columns }: ast.JoinUsing): void {

@@ -5,7 +5,7 @@
 import { assertNever } from '../../base/assert.ts';
 import { NAMED_QUERIES_MAX } from '../../base/limits/query.ts';
 import type * as ast from '../parse/ast.ts';
-import { columnsWithArrival, tieBreakers } from './arrival-order.ts';
+import { arrivalOrNull, columnsWithArrival, tieBreakers } from './arrival-order.ts';
 import { coerce } from './build.ts';
 import { commonSuperType } from './coercion.ts';
 import { checkSetOperations } from './complexity.ts';
@@ -24,7 +24,7 @@ import { namedRelation } from './outer-columns.ts';
 import { type Field, sameName } from './scope.ts';
 import { analyseSelect } from './select.ts';
 import type { Column, Cte, Expression, Relation } from './typed.ts';
-import { displayType } from './types.ts';
+import { displayType, TIMESTAMP } from './types.ts';
 import { withZonedKeys } from './zoned-keys.ts';
 
 export function analyseQuery(node: ast.Query, scope: QueryScope): AnalysedRelation {
@@ -167,10 +167,18 @@ function setOperation(node: ast.SetOperation, scope: QueryScope): AnalysedRelati
       `column ${at + 1} in ${name} query has incompatible types: ${displayed}`,
     );
   });
+  // Only UNION ALL returns the rows of its branches themselves, which can keep their arrival.
+  const keepsRows = node.operator === 'union' && !node.distinct;
+  const appended = [...types.keys()].filter(
+    (at) => keepsRows && (left.fields[at]?.arrival ?? right.fields[at]?.arrival),
+  );
   const branch = ({ relation, fields }: AnalysedRelation) => {
     const additions: { readonly column: Column; readonly expression: Expression }[] = [];
-    const columns = fields.map(({ column }, at) => {
-      const expression = coerce(columnExpression(column), types[at] ?? column.type);
+    const values = [
+      ...fields.map(({ column }, at) => coerce(columnExpression(column), types[at] ?? column.type)),
+      ...appended.map((at) => arrivalOrNull(fields[at])),
+    ];
+    const columns = values.map((expression) => {
       if (expression.kind === 'column') return expression.column;
       const coerced = scope.analysis.column(expression.type);
       additions.push({ column: coerced, expression });
@@ -182,11 +190,12 @@ function setOperation(node: ast.SetOperation, scope: QueryScope): AnalysedRelati
   };
   const [a, b] = [branch(left), branch(right)];
   const columns = types.map((type) => scope.analysis.column(type));
+  const arrivals = new Map(appended.map((at) => [at, scope.analysis.column(TIMESTAMP)]));
   const set: Relation = {
     kind: 'set',
     operator: node.operator,
     all: !node.distinct,
-    columns,
+    columns: [...columns, ...arrivals.values()],
     left: a.relation,
     leftColumns: a.columns,
     right: b.relation,
@@ -195,11 +204,12 @@ function setOperation(node: ast.SetOperation, scope: QueryScope): AnalysedRelati
   return {
     relation: withZonedKeys(set, { analysis: scope.analysis, at: node.at }),
     fields: columns.map((column, at): Field => {
-      const named = left.fields[at];
+      const [named, arrival] = [left.fields[at], arrivals.get(at)];
       return {
         column,
         qualifier: [],
         ...(named?.name === undefined ? {} : { name: named.name }),
+        ...(arrival && { arrival }),
       };
     }),
   };

@@ -1,6 +1,7 @@
 /** The columns of a statement's result, in types that its destination has. */
 import type * as ast from '../parse/ast.ts';
 import type { Analysis } from './analysis.ts';
+import { columnsWithArrival } from './arrival-order.ts';
 import { coerce } from './build.ts';
 import { type AnalysedRelation, columnExpression } from './environment.ts';
 import { analysisError } from './errors.ts';
@@ -15,6 +16,8 @@ export interface OutputColumn extends ResultColumn {
   /** The table's column, if the result's column is just a column of a table. */
   readonly origin?: ColumnOrigin;
   readonly aliased: boolean;
+  /** Present if it is the time of appended rows, as in Field. */
+  readonly arrival?: Column;
 }
 
 /**
@@ -49,7 +52,7 @@ export function resultColumns(
     return plain;
   };
   const columns = fields.map((field, position): OutputColumn => {
-    const { name = `_col${position}`, origin, aliased = false } = field;
+    const { name = `_col${position}`, origin, arrival, aliased = false } = field;
     if (!hasTrait(field.column.type, 'returnable')) {
       const text = `A column of type ${displayType(field.column.type)} cannot be returned by a query`;
       throw analysisError(at, text);
@@ -60,10 +63,10 @@ export function resultColumns(
       isMarked && column.type.kind === 'timestamp'
         ? ({ ...column.type, clock: isInstant() ? 'utc' : 'local' } as const)
         : column.type;
-    return { name, type, column, aliased, ...(origin && { origin }) };
+    return { name, type, column, aliased, ...(origin && { origin }), ...(arrival && { arrival }) };
   });
   if (additions.length === 0) return { relation, columns };
-  const outputs = columns.map(({ column }) => column);
+  const outputs = columnsWithArrival(columns);
   return { relation: extended(relation, additions, outputs), columns };
 }
 

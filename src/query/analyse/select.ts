@@ -11,8 +11,9 @@ import { textOf } from '../parse/api.ts';
 import type * as ast from '../parse/ast.ts';
 import {
   aggregateInOrder,
+  arrivalKey,
+  arrivalOf,
   columnsWithArrival,
-  tieBreakers,
   windowInOrder,
 } from './arrival-order.ts';
 import { CallCollector } from './call-collector.ts';
@@ -231,20 +232,23 @@ function project(projection: Projection): AnalysedRelation {
     return column;
   };
   const byKey = new Map<string, Column>();
+  const times = hasSourceRows ? sources.filter(({ arrival }) => arrival !== undefined) : [];
   const fields = parts.items.map((item): Field => {
     const expression = rewrite(item);
     const column = computed(expression);
     byKey.set(structuralKey(expression), column);
-    const { origin, arrival } = sources.find((field) => field.column.id === column.id) ?? {};
+    const origin = sources.find((field) => field.column.id === column.id)?.origin;
+    const arrival = arrivalOf(expression, times);
     return {
       column,
       qualifier: [],
       aliased: item.aliased,
       ...(item.name === undefined ? {} : { name: item.name }),
       ...(origin && { origin }),
-      ...(arrival && hasSourceRows && { arrival }),
+      ...(arrival && { arrival: computed(arrival) }),
     };
   });
+  const further: SortKey[] = [];
   const keys = parts.order.map((part): SortKey => {
     const expression = rewrite(part);
     const selected = byKey.get(structuralKey(expression));
@@ -252,7 +256,10 @@ function project(projection: Projection): AnalysedRelation {
       const text = 'For SELECT DISTINCT, ORDER BY expressions must appear in select list';
       throw analysisError(part.at, text);
     }
-    return sortKey(part.item, columnExpression(selected ?? computed(expression)));
+    const key = sortKey(part.item, columnExpression(selected ?? computed(expression)));
+    const arrival = arrivalOf(expression, times);
+    if (arrival) further.push(arrivalKey(columnExpression(computed(arrival)), key.descending));
+    return key;
   });
   const columns = columnsWithArrival(fields);
   let result: Relation =
@@ -262,7 +269,6 @@ function project(projection: Projection): AnalysedRelation {
     const context = { analysis: scope.analysis, at: select.at };
     result = withDistinctKeys({ kind: 'distinct', input: result, columns }, columns, context);
   }
-  const further = hasSourceRows ? tieBreakers(keys, sources) : [];
   result = limited(result, keys, { ...ordering, tieBreakers: further }, scope.analysis);
   return { relation: { kind: 'project', input: result, columns }, fields };
 }

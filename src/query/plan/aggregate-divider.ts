@@ -1,5 +1,6 @@
 /** Splits aggregates into two phases. */
 import { noOtherFields } from '../../base/fast-paths.ts';
+import { keyWithArrival, splitKey } from '../analyse/arrival-order.ts';
 import { literal } from '../analyse/build.ts';
 import type { AggregateCall, ComputedColumn, Expression } from '../analyse/typed.ts';
 import { BIGINT } from '../analyse/types.ts';
@@ -23,7 +24,7 @@ export const IGNORING_DUPLICATES: ReadonlySet<string> = new Set([
  *
  *     count(x)           sum of the counts, or 0
  *     avg(x)             sum of the sums / sum of the counts
- *     max_by(x, time)    x at the latest of the latest times
+ *     max_by(x, time)    x at the latest of the latest times, and of their arrivals
  *     count(DISTINCT d)  the same, if d has one value in each small group
  *
  * Percentiles, standard deviations and the like are not supported, because they cannot be combined
@@ -108,15 +109,25 @@ export class AggregateDivider {
         return sum && count && operationOf('/', sum, count);
       }
       case 'first':
-      case 'last': {
-        const [, time] = call.arguments;
-        if (time?.type.kind !== 'timestamp') return undefined;
-        const edge = this.#aggregate(kind === 'last' ? 'max' : 'min', [time]);
-        return this.#combined(call.overload.name, call, [call, edge]);
-      }
+      case 'last':
+        return this.#edge(call, kind === 'last' ? 'max' : 'min');
       default:
         return undefined;
     }
+  }
+
+  #edge(call: AggregateCall, extreme: 'min' | 'max'): Expression | undefined {
+    const { name } = call.overload;
+    const key = call.arguments[1]!;
+    const [time, arrival] = splitKey(key);
+    if (time.type.kind !== 'timestamp') return undefined;
+    const parts = [call, this.#aggregate(extreme, [time])];
+    if (arrival === undefined) return this.#combined(name, call, parts);
+    parts.push(this.#aggregate(name, [arrival, key]));
+    return this.#combined(name, call, parts, ([value, itsTime, itsArrival]) => [
+      value!,
+      keyWithArrival(itsTime!, itsArrival!),
+    ]);
   }
 
   #aggregate(name: string, args: readonly Expression[]): AggregateCall {
@@ -128,6 +139,7 @@ export class AggregateDivider {
     name: string,
     { filter }: AggregateCall,
     calls: readonly AggregateCall[],
+    argumentsOf = (results: readonly Expression[]) => results,
   ): Expression | undefined {
     const isWithin = filter !== undefined && this.#isOfKernel(filter);
     const outside = isWithin || filter === undefined ? undefined : this.#groups.read(filter);
@@ -139,7 +151,7 @@ export class AggregateDivider {
     }));
     this.within.push(...parts);
     const values = parts.map(({ column }) => columnOf(column));
-    const combining = this.#aggregate(name, values);
+    const combining = this.#aggregate(name, argumentsOf(values));
     this.above.push({ ...combining, ...(outside && { filter: outside }) });
     return columnOf(combining.column);
   }

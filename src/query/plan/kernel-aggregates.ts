@@ -7,6 +7,7 @@ import { noOtherFields } from '../../base/fast-paths.ts';
 import type {
   Computed,
   ComputedType,
+  Edge,
   KernelAggregate,
   Moment,
   Operand,
@@ -14,6 +15,7 @@ import type {
   RowFilter,
   RowValue,
 } from '../../operators/api.ts';
+import { splitKey } from '../analyse/arrival-order.ts';
 import type { ColumnRef } from '../analyse/schema-lookup.ts';
 import type { AggregateCall, Expression } from '../analyse/typed.ts';
 import { numberOf } from './condition-reader.ts';
@@ -113,9 +115,7 @@ export class AggregateReader {
       }
       case 'first':
       case 'last':
-        return column && this.#input.sourceOf(second)?.kind === 'time'
-          ? { kind, column }
-          : undefined;
+        return column && second && this.#edge(kind, column, second);
       case 'min':
       case 'max': {
         const compared = column ?? this.#rows.computed(first);
@@ -127,6 +127,14 @@ export class AggregateReader {
       default:
         return this.#ofDoubles(kind, first, second);
     }
+  }
+
+  #edge(kind: Edge, column: ColumnRef, key: Expression): Aggregate | undefined {
+    const [time, order] = splitKey(key);
+    if (this.#input.sourceOf(time)?.kind !== 'time') return undefined;
+    if (order === undefined) return { kind, column };
+    const arrival = this.#input.sourceOf(order);
+    return arrival && { kind, column, arrival };
   }
 
   /** A count of something that is never NULL is a count of rows. */

@@ -6,8 +6,10 @@
  */
 import { assertDefined } from '../../base/assert.ts';
 import { validation } from '../../base/errors.ts';
+import { ARRIVAL_COLUMN_NAME } from '../../base/hidden-columns.ts';
 import { unionOf, withoutAll } from '../../base/intervals.ts';
 import { VIEW_DEPTH_MAX, VIEW_REFERENCES_MAX, VIEW_SCANS_MAX } from '../../base/limits/views.ts';
+import { SLOT_DIMENSION } from '../../base/names.ts';
 import {
   type AccountState,
   type CatalogState,
@@ -29,6 +31,12 @@ import {
   plainViewQuery,
   withZones,
 } from './view-queries.ts';
+
+const ARRIVAL_FIELD: ColumnRef = {
+  name: ARRIVAL_COLUMN_NAME,
+  kind: 'multi',
+  type: { kind: 'timestamp' },
+};
 
 export class ViewExpansions {
   readonly #state: AccountState;
@@ -86,7 +94,8 @@ export class ViewExpansions {
           : undefined,
       table(database, table) {
         const isSource = !isOwn(database, table);
-        const columns = fieldsOf(assertDefined(isSource ? source : view, 'the source').schema);
+        const { schema } = assertDefined(isSource ? source : view, 'the source');
+        const columns = fieldsOf(schema);
         const visible = isSource
           ? columns.filter((each) => sourceColumns.includes((each.stored ?? each).name))
           : columns;
@@ -95,7 +104,8 @@ export class ViewExpansions {
           table,
           ...((isSource || includesExpired) && { includesExpired: true }),
         };
-        return { ref, columns: visible };
+        const hasSlots = schema.dimensionId(SLOT_DIMENSION) !== undefined;
+        return { ref, columns: visible, ...(hasSlots && { hasSlots, hidden: [ARRIVAL_FIELD] }) };
       },
     };
     const query = materializedViewQuery(planned, source, includesExpired);

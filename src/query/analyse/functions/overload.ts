@@ -106,6 +106,8 @@ export interface FunctionOverload {
   readonly errors: readonly string[];
   readonly volatility: Volatility;
   readonly lower: Lowering;
+  /** For a variant that sorts the rows of its frame (arrival.ts), the overload that it is made of. */
+  readonly unsorted?: FunctionOverload;
 }
 
 const NO_CLOCK: Constants = {

@@ -99,11 +99,14 @@ export class OrderedReader {
       (key) => equalities.find(({ operands }) => left.keyOf(operands[0]!) === key)!,
     );
     if (new Set(matched).size < equalities.length) return undefined;
+    const ties = tieBreakOf(rightSide);
     const right = this.read(
-      rightSide,
+      ties?.input ?? rightSide,
       matched.map(({ operands }) => operands[1]!),
     );
     if (!right?.isTime(times[1]!)) return undefined;
+    // The operator finds the nearest of the rows with one time, because it has them in this order.
+    if (ties && !right.isArrival(ties.arrival)) return undefined;
     const keepsUnmatched = type === 'left';
     // Another expression might not be NULL for a row without a match.
     const definitions = right.parts.deferred.flat().map(({ expression }) => expression);
@@ -114,6 +117,16 @@ export class OrderedReader {
     const tree = { kind: 'asof-join', ...inputs, operator, keepsUnmatched } as const;
     return left.below({ ...right.parts, tree });
   }
+}
+
+/**
+ * Recognises the filter with which the analyser leaves one appended row of each time on the right
+ * side of an ASOF join. A filter that the statement itself contains is below a projection.
+ */
+function tieBreakOf(right: Relation) {
+  if (right.kind !== 'filter' || right.input.kind !== 'window') return undefined;
+  const { input, calls } = right.input;
+  return { input, arrival: calls[0]!.orderBy[0]!.expression };
 }
 
 /** Whether the expression is known to be NULL if all columns are. */

@@ -39,8 +39,10 @@ export function windowFunctionOf(call: WindowCall, rows: OrderedRows): WindowFun
   const { overload, arguments: args, distinct, filter, ignoreNulls: skipsNulls, ...over } = call;
   const { column: _column, partitionBy: _keys, orderBy, frame: _frame, ...rest } = over;
   noOtherFields(rest);
-  const kind = FUNCTIONS.get(overload.id);
+  const kind = FUNCTIONS.get((overload.unsorted ?? overload).id);
   if (kind === undefined || distinct || filter || !isByTime(call, kind, rows)) return undefined;
+  // Such a call sorts its frame by the time and by its last argument, as a partition already is.
+  if (overload.unsorted && !rows.isArrival(args.at(-1)!)) return undefined;
   const isFromEnd = orderBy[0]?.descending === true;
   if (kind === 'row_number' || kind === 'rank' || kind === 'dense_rank') return { kind, isFromEnd };
   const [value, offset = ONE, fallback] = args;

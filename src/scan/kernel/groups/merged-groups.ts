@@ -13,6 +13,7 @@ import { type Edge, type KernelKey, keyType, type ScanKernel } from '../../../op
 import type { ResultColumn } from '../results/results.ts';
 import { halvesColumn } from '../results/results.ts';
 import { AggregateStates } from '../states/aggregate-states.ts';
+import { compareArrivals } from '../states/edge-rows.ts';
 import { KeyValues, type PartialColumn } from './key-values.ts';
 import {
   type EdgeState,
@@ -134,12 +135,14 @@ interface EdgeInput {
 
 /**
  * Picks the first or last row of each group from the candidates of several kernels. On equal
- * timestamps the first tile wins, as it does when one kernel reads all tiles.
+ * timestamps their arrivals decide, and then the first tile wins, as when one kernel reads all tiles.
  */
 export class MergedEdges {
   #timeLow: Int32Array = new Int32Array(0);
   #timeHigh: Int32Array = new Int32Array(0);
   #ordinal: Int32Array = new Int32Array(0);
+  /** Empty unless the inputs have arrivals. */
+  #arrivals: Int32Array = new Int32Array(0);
   /**
    * The 1-based index of the input that holds the row (0 if there is no row yet), and the index of
    * the group in that input.
@@ -161,18 +164,21 @@ export class MergedEdges {
     this.#group = grownInts(this.#group, slots);
   }
 
-  merge(
-    { timeLow, timeHigh, place }: EdgeState,
-    values: PartialGroups['values'],
-    slotOf: Int32Array,
-  ): void {
+  merge(rows: EdgeState, values: PartialGroups['values'], slotOf: Int32Array): void {
+    const { timeLow, timeHigh, place, arrivals } = rows;
+    if (arrivals && this.#arrivals.length < 2 * this.#input.length)
+      this.#arrivals = grownInts(this.#arrivals, 2 * this.#input.length);
     const dictionaries = values.map((column) =>
       column?.kind === 'texts' ? scanDictionary(column.texts) : undefined,
     );
     const input = this.#inputs.push({ values, dictionaries });
     for (let at = 0; at < place.length; at++) {
       const slot = slotOf[at]!;
-      if (place[at]! < 0 || !this.#isNearer(slot, { timeLow, timeHigh, place }, at)) continue;
+      if (place[at]! < 0 || !this.#isNearer(slot, rows, at)) continue;
+      if (arrivals) {
+        this.#arrivals[2 * slot] = arrivals[2 * at]!;
+        this.#arrivals[2 * slot + 1] = arrivals[2 * at + 1]!;
+      }
       this.#timeLow[slot] = timeLow[at]!;
       this.#timeHigh[slot] = timeHigh[at]!;
       this.#ordinal[slot] = place[at]!;
@@ -181,10 +187,12 @@ export class MergedEdges {
     }
   }
 
-  #isNearer(slot: number, { timeLow, timeHigh, place }: EdgeState, at: number): boolean {
+  #isNearer(slot: number, { timeLow, timeHigh, place, arrivals }: EdgeState, at: number): boolean {
     if (this.#input[slot] === 0) return true;
     const sign =
-      timeHigh[at]! - this.#timeHigh[slot]! || (timeLow[at]! >>> 0) - (this.#timeLow[slot]! >>> 0);
+      timeHigh[at]! - this.#timeHigh[slot]! ||
+      (timeLow[at]! >>> 0) - (this.#timeLow[slot]! >>> 0) ||
+      (arrivals ? compareArrivals(arrivals, at, this.#arrivals, slot) : 0);
     if (sign === 0) return place[at]! < this.#ordinal[slot]!;
     return this.#isLast ? sign > 0 : sign < 0;
   }
@@ -197,6 +205,7 @@ export class MergedEdges {
       place: this.#ordinal.subarray(0, slots).map((place, slot) => {
         return this.#input[slot] === 0 ? -1 : place;
       }),
+      ...(this.#arrivals.length > 0 && { arrivals: this.#arrivals.subarray(0, 2 * slots) }),
     };
   }
 

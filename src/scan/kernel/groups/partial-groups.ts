@@ -30,6 +30,8 @@ export type EdgeState = {
   readonly timeLow: Int32Array;
   readonly timeHigh: Int32Array;
   readonly place: Int32Array;
+  /** The low and the high half of each row's arrival, if the kernel names one. NULL is 0. */
+  readonly arrivals?: Int32Array;
 };
 
 // @format fragment-groups

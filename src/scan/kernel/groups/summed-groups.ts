@@ -75,17 +75,26 @@ function isInSummary(aggregate: KernelAggregate): boolean {
     case 'avg':
     case 'sum-integer':
     case 'min':
-    case 'max':
-    case 'first':
-    case 'last': {
+    case 'max': {
       const { kind: _kind, column, ...rest } = aggregate;
       noOtherFields(rest);
-      if (column.kind === 'computed') return seriesChoice(column) !== undefined;
-      return column.kind !== 'measure' || column.type === 'double' || column.type === 'bigint';
+      return hasStatistics(column);
+    }
+    case 'first':
+    case 'last': {
+      const { kind: _kind, column, arrival, ...rest } = aggregate;
+      noOtherFields(rest);
+      // A summary does not say when its first and last rows arrived.
+      return arrival === undefined && hasStatistics(column);
     }
     default:
       return false;
   }
+}
+
+function hasStatistics(column: Operand): boolean {
+  if (column.kind === 'computed') return seriesChoice(column) !== undefined;
+  return column.kind !== 'measure' || column.type === 'double' || column.type === 'bigint';
 }
 
 /** Returns the coarsest summary granularity that the kernel needs, to minimize merging. */

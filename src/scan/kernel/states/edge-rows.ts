@@ -1,13 +1,18 @@
 /**
  * Finds the row with the smallest or the largest time of each slot. A slice is in order of time, so
- * only the first or last row of its runs is looked at. Of rows with the same time, the first stays.
+ * only the first or last row of its runs is looked at. Rows with the same time are ordered by their
+ * arrival if the kernel names one. Otherwise the first that is found stays.
  */
 
 import { grownInts } from '../../../base/group-table.ts';
 import { ChunkTimes } from '../../../memory/api.ts';
+import type { Edge, KernelColumn } from '../../../operators/api.ts';
 import { SliceRows, type VectorRows, type VectorSource } from '../rows/open-tile.ts';
 import { TIME, Vector } from '../rows/vector.ts';
 import type { Accumulator, Runs } from './accumulator.ts';
+
+/** The halves of two arrivals that are being compared. */
+const [CANDIDATE, BEST] = [new Int32Array(2), new Int32Array(2)];
 
 export class EdgeRows implements Accumulator {
   timeLow: Int32Array = new Int32Array(0);
@@ -22,7 +27,14 @@ export class EdgeRows implements Accumulator {
   readonly #cells = new Vector();
   readonly #times = new ChunkTimes();
 
-  constructor(sources: readonly VectorSource[], which: 'first' | 'last') {
+  readonly #arrival: KernelColumn | undefined;
+  /** The arrivals of the rows that have been found, and those of the current rows. */
+  #arrivals: Int32Array = new Int32Array(0);
+  readonly #arrivalCells = new Vector();
+  #hasArrivals = false;
+
+  constructor(sources: readonly VectorSource[], which: Edge, arrival?: KernelColumn) {
+    this.#arrival = arrival;
     this.sources = sources;
     this.#isLast = which === 'last';
   }
@@ -33,6 +45,7 @@ export class EdgeRows implements Accumulator {
       this[name] = grownInts(this[name], slots);
     }
     this.source.fill(-1, from);
+    if (this.#arrival) this.#arrivals = grownInts(this.#arrivals, 2 * slots);
   }
 
   clear(slots: number): void {
@@ -42,6 +55,7 @@ export class EdgeRows implements Accumulator {
   bind(rows: VectorRows): void {
     this.#rows = rows;
     const { source, slice } = rows;
+    if (this.#arrival) this.#hasArrivals = this.#arrivalCells.locate(source, slice, this.#arrival);
     if (source.reader !== undefined) source.reader.timesOf(slice, this.#times);
     else {
       this.#cells.locate(source, slice, TIME);
@@ -69,6 +83,10 @@ export class EdgeRows implements Accumulator {
       const cell = (base + order[at]!) << 1;
       const sign = ints[cell | 1]! - ints[best | 1]! || (ints[cell]! >>> 0) - (ints[best]! >>> 0);
       if (sign * direction > 0) best = cell;
+      else if (sign === 0 && this.#hasArrivals) {
+        this.#copyArrival((best >> 1) - base, BEST, 0);
+        if (this.#winsTie(order[at]!, BEST, 0)) best = cell;
+      }
     }
     return (best >> 1) - base;
   }
@@ -78,13 +96,29 @@ export class EdgeRows implements Accumulator {
     const { lo: low, hi: high } = this.#times.seek(row);
     if (this.source[slot]! >= 0) {
       const sign = high - this.timeHigh[slot]! || (low >>> 0) - (this.timeLow[slot]! >>> 0);
-      if (this.#isLast ? sign <= 0 : sign >= 0) return;
+      if (this.#isLast ? sign < 0 : sign > 0) return;
+      if (sign === 0 && !(this.#arrival && this.#winsTie(row, this.#arrivals, slot))) return;
     }
+    if (this.#arrival) this.#copyArrival(row, this.#arrivals, slot);
     this.timeLow[slot] = low;
     this.timeHigh[slot] = high;
     this.source[slot] = rows.source.index;
     this.slice[slot] = rows.slice;
     this.row[slot] = row;
+  }
+
+  /** Whether one of the current rows takes precedence over the row of its time at `at` in `others`. */
+  #winsTie(row: number, others: Int32Array, at: number): boolean {
+    this.#copyArrival(row, CANDIDATE, 0);
+    const sign = compareArrivals(CANDIDATE, 0, others, at);
+    return this.#isLast ? sign > 0 : sign < 0;
+  }
+
+  #copyArrival(row: number, to: Int32Array, at: number): void {
+    const cells = this.#arrivalCells;
+    const isNull = !this.#hasArrivals || cells.isNull(row);
+    to[2 * at] = isNull ? 0 : cells.ints[2 * (cells.base + row)]!;
+    to[2 * at + 1] = isNull ? 0 : cells.ints[2 * (cells.base + row) + 1]!;
   }
 
   /** Returns where the rows were found. The values of their columns are sent beside it. */
@@ -96,6 +130,12 @@ export class EdgeRows implements Accumulator {
       timeLow: this.timeLow.subarray(0, slots),
       timeHigh: this.timeHigh.subarray(0, slots),
       place,
+      ...(this.#arrival && { arrivals: this.#arrivals.subarray(0, 2 * slots) }),
     };
   }
+}
+
+/** Compares the arrival at `a` in one array with the one at `b` in another. */
+export function compareArrivals(left: Int32Array, a: number, right: Int32Array, b: number): number {
+  return left[2 * a + 1]! - right[2 * b + 1]! || (left[2 * a]! >>> 0) - (right[2 * b]! >>> 0);
 }

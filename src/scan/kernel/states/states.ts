@@ -1,6 +1,11 @@
 /** Holds the states of a kernel's aggregates, and adds rows to them. */
 
-import type { Edge, KernelAggregate } from '../../../operators/api.ts';
+import {
+  arrivalIn,
+  type Edge,
+  type KernelAggregate,
+  type KernelColumn,
+} from '../../../operators/api.ts';
 import type { GroupStates } from '../groups/partial-groups.ts';
 import { edgeColumn, type ResultColumn } from '../results/results.ts';
 import type { VectorRows, VectorSource } from '../rows/open-tile.ts';
@@ -22,7 +27,7 @@ export class States {
   ) {
     this.#states = new AggregateStates(
       aggregates,
-      (edge, column) => edgeColumn(this.#edge(edge, sources), column),
+      (edge, column) => edgeColumn(this.#edge(edge, sources, arrivalIn(aggregates)), column),
       ordinals,
     );
     this.columns = this.#states.columns;
@@ -65,10 +70,10 @@ export class States {
     };
   }
 
-  #edge(edge: Edge, sources: readonly VectorSource[]): EdgeRows {
+  #edge(edge: Edge, sources: readonly VectorSource[], arrival: KernelColumn | undefined): EdgeRows {
     let rows = this.#edges.get(edge);
     if (rows === undefined) {
-      rows = new EdgeRows(sources, edge);
+      rows = new EdgeRows(sources, edge, arrival);
       this.#edges.set(edge, rows);
     }
     return rows;
