@@ -1,6 +1,10 @@
 /** Appended rows keep their order of arrival, and an import finds those that it has stored. */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import {
+  CreateScheduledQueryCommand,
+  DeleteScheduledQueryCommand,
+} from '@aws-sdk/client-timestream-query';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type ClockedServer, startClockedServer } from '../support/clocked-server.ts';
 import { makeDataDir, runCommand } from '../support/tessera.ts';
@@ -98,6 +102,115 @@ describe('the order of arrival', () => {
     expect(await run(`SELECT count(*) FROM db.log WHERE time IN (${times})`)).toBe('83');
     for (const rows of ['db.log', 'db.log_view', '(TABLE db.log)', 'db.log AS t (a, b, c, d)'])
       expect((await clocked.rows(`SELECT * FROM ${rows} ORDER BY 3`))[0]).toHaveLength(4);
+  });
+});
+
+describe('a copy keeps the order of arrival', () => {
+  const COLUMNS = '(time timestamp, host varchar, v bigint) WITH (append_only = true)';
+  const orderOf = (table: string) => run(`SELECT v FROM db.${table} ORDER BY host, time`);
+  let expected: string;
+
+  async function command(...args: readonly string[]): Promise<void> {
+    const { code, stderr } = await runCommand([...args, '--data', clocked.server.dataDir]);
+    expect(code, stderr).toBe(0);
+  }
+
+  /** Most rows are sealed, and they take several batches. */
+  beforeAll(async () => {
+    const insert = (from: number, to: number) =>
+      `INSERT INTO db.original SELECT ${DAY} + (n % 3) * 1s, 'h' || CAST(n % 7 AS varchar), n
+        FROM UNNEST(sequence(${from}, ${to})) AS t(n)`;
+    await run(`CREATE TABLE db.original ${COLUMNS}`, insert(1, 2500));
+    await clocked.advance('2d');
+    await run(insert(2501, 2600));
+    expected = await orderOf('original');
+  });
+
+  test.each(
+    [
+      'SELECT * FROM db.original',
+      'TABLE db.original',
+      'SELECT * FROM db.original LIMIT 5000',
+      'SELECT * FROM db.original ORDER BY host DESC',
+      'SELECT * FROM db.original ORDER BY time DESC LIMIT 5000',
+      "WITH a AS (SELECT v, host, (time + 1h) AT TIME ZONE 'UTC' AS time FROM db.original) TABLE a",
+      'SELECT * FROM db.original WHERE v % 2 = 0 UNION ALL SELECT * FROM db.original WHERE v % 2 = 1',
+    ].map((query, at) => [query, `copy${at}`]),
+  )('in CREATE TABLE … AS %s', async (query, table) => {
+    await run(`CREATE TABLE db.${table} WITH (append_only = true) AS ${query}`);
+    expect(await orderOf(table!)).toBe(expected);
+  });
+
+  test('in an INSERT that converts its values, unless the query has another order', async () => {
+    const query = 'SELECT time, host, CAST(v AS integer) FROM db.original';
+    await run(`CREATE TABLE db.inserted ${COLUMNS}`, `INSERT INTO db.inserted ${query}`);
+    expect(await orderOf('inserted')).toBe(expected);
+    await run(
+      `CREATE TABLE db.sorted ${COLUMNS}`,
+      `INSERT INTO db.sorted ${query} ORDER BY v DESC`,
+    );
+    expect(await orderOf('sorted')).toBe(
+      await run('SELECT v FROM db.original ORDER BY host, time, v DESC'),
+    );
+  });
+
+  test('when deletions and updates are undone', async () => {
+    await run('CREATE TABLE db.undone WITH (append_only = true) AS SELECT * FROM db.original');
+    await run(
+      'UPDATE db.undone SET v = -v WHERE v % 2 = 0',
+      'UPDATE db.undone SET v = -v WHERE v < 0',
+    );
+    await run('DELETE FROM db.undone WHERE v % 5 < 2', 'UNDELETE FROM db.undone WHERE v % 5 < 2');
+    expect(await orderOf('undone')).toBe(expected);
+  });
+
+  test('in an export that is imported', async () => {
+    const folder = join(files, 'exported');
+    await command('export', '--database', 'db', '--table', 'original', '--to', folder);
+    await command('import', folder, '--table', 'db.exported', '--create');
+    expect(await orderOf('exported')).toBe(expected);
+  });
+
+  test('in the files of UNLOAD', async () => {
+    const bucket = join(clocked.server.dataDir, 'buckets', 'unloaded');
+    mkdirSync(bucket, { recursive: true });
+    await run("UNLOAD (SELECT time, host, v FROM db.original) TO 's3://unloaded/a'");
+    await run(`CREATE TABLE db.unloaded ${COLUMNS}`);
+    const folder = join(bucket, 'a');
+    await command('import', folder, '--table', 'db.unloaded', '--progress', join(files, 'a.json'));
+    expect(await orderOf('unloaded')).toBe(expected);
+  });
+
+  test('in a scheduled query', async () => {
+    await run(`CREATE TABLE db.scheduled ${COLUMNS}`);
+    const measure = { SourceColumn: 'v', MeasureValueType: 'BIGINT' } as const;
+    const { Arn } = await clocked.server.query.send(
+      new CreateScheduledQueryCommand({
+        Name: 'copy',
+        QueryString: 'SELECT v, host, time FROM db.original; -- all rows',
+        ScheduleConfiguration: { ScheduleExpression: 'rate(1 day)' },
+        NotificationConfiguration: {
+          SnsConfiguration: { TopicArn: 'arn:aws:sns:us-east-1:000000000000:runs' },
+        },
+        ScheduledQueryExecutionRoleArn: 'arn:aws:iam::000000000000:role/schedules',
+        ErrorReportConfiguration: { S3Configuration: { BucketName: 'reports' } },
+        TargetConfiguration: {
+          TimestreamConfiguration: {
+            DatabaseName: 'db',
+            TableName: 'scheduled',
+            TimeColumn: 'time',
+            DimensionMappings: [{ Name: 'host', DimensionValueType: 'VARCHAR' }],
+            MultiMeasureMappings: {
+              TargetMultiMeasureName: 'metrics',
+              MultiMeasureAttributeMappings: [measure],
+            },
+          },
+        },
+      }),
+    );
+    await clocked.advance('1d');
+    await clocked.server.query.send(new DeleteScheduledQueryCommand({ ScheduledQueryArn: Arn }));
+    expect(await orderOf('scheduled')).toBe(expected);
   });
 });
 

@@ -304,6 +304,12 @@ function columnList({ time, dimensions, measures }: Mapping): string {
   return names.map(quotedName).join(', ');
 }
 
+/** The rows of such a table are sorted, so that an import restores their order of arrival. */
+function appendsRows({ table, mapping }: ExportManifest): boolean {
+  const { isAppendOnly, hasKey } = table?.traits ?? {};
+  return isAppendOnly || (!hasKey && Object.keys(mapping?.dimensions ?? {}).length === 0);
+}
+
 async function exportSlice(
   { name, from, until }: ExportedFile,
   run: { readonly begun: ExportManifest; readonly job: ExportJob; readonly progress: Progress },
@@ -316,6 +322,7 @@ async function exportSlice(
       ? ''
       : `${query.includes(' WHERE ') ? ' AND' : ' WHERE'} time >= ${timeLiteral(BigInt(from))} ` +
         `AND time < ${timeLiteral(BigInt(until))}`;
+  const order = from !== undefined && appendsRows(begun) ? ' ORDER BY time' : '';
   for (let attempt = 1; ; attempt++) {
     let seen = 0;
     const onRows = (rows: number) => {
@@ -324,7 +331,7 @@ async function exportSlice(
     };
     try {
       const path = join(job.directory, name);
-      return await exportFile({ ...job, sql: sql + span, path, mapping, onRows });
+      return await exportFile({ ...job, sql: sql + span + order, path, mapping, onRows });
     } catch (error) {
       const isTransient = isConnectionError(error) || TRANSIENT.test((error as Error).name);
       if (!isTransient || attempt === ATTEMPTS_MAX) throw error;

@@ -102,11 +102,12 @@ export class LoadRun {
     this.#errors = new LoadErrors(faults);
     this.#position = place;
     this.#steppedMs = deps.clock.elapsedMs();
+    const target = { database: definition.targetDatabaseName, table: definition.targetTableName };
     this.#writer = loadWriter({
       ...deps,
+      ...target,
+      mayReorder: !deps.catalog.findTable(target)?.schema.traits?.isAppendOnly,
       accountId: deps.catalog.accountId,
-      database: definition.targetDatabaseName,
-      table: definition.targetTableName,
       backoff: this.#backoff,
       version: BigInt(definition.recordVersion),
       settings: { rules: 'timestream', isLoad: true, load: task.id },

@@ -43,6 +43,8 @@ export class RequestWriter {
       version,
       settings: { load },
       hasCapacity: () => true,
+      // Its batches neither wait nor are retried, so none overtakes another.
+      mayReorder: true,
       onStored: (records, repeated) => {
         this.#loaded.stored += records - repeated;
         this.#loaded.repeated += repeated;

@@ -30,7 +30,7 @@ import {
   scalarText,
   valuesOf,
 } from '../../query/execute/api.ts';
-import { bindParameter } from '../../query/parse/api.ts';
+import { bindParameter, withDefaultOrder } from '../../query/parse/api.ts';
 import type { WriteAtomically } from '../statements/atomic-write.ts';
 import { addRecord, type TypedRecord } from '../typed-records.ts';
 import { putReport, type RunError } from './run-report.ts';
@@ -117,11 +117,16 @@ class RunWork {
     const { catalog, random, writeAtomically } = this.#deps;
     const { accountId, trigger, invocationMs } = this.#context;
     const table = catalog.forAccount(accountId).findTable(this.#target());
-    if (!table?.schema.traits?.isAppendOnly) return void (await this.#writeRows({}));
+    if (!table?.schema.traits?.isAppendOnly) {
+      const target = this.#query.definition.targetConfiguration?.timestreamConfiguration;
+      return void (await this.#writeRows({}, target?.dimensionMappings.length === 0));
+    }
     const key = trigger === 'AUTO' ? `${this.#query.id} ${invocationMs}` : undefined;
     const attempt = { id: randomHex(random, 10).toUpperCase(), table: table.id, key };
     try {
-      this.#stats.recordsIngested = await writeAtomically(attempt, (as) => this.#writeRows(as));
+      this.#stats.recordsIngested = await writeAtomically(attempt, (as) =>
+        this.#writeRows(as, true),
+      );
     } catch (error) {
       this.#stats.recordsIngested = 0;
       throw error;
@@ -134,24 +139,22 @@ class RunWork {
   }
 
   /** Resolves with the number of records that were stored. */
-  async #writeRows(settings: Partial<WriteSettings>): Promise<number> {
+  async #writeRows(settings: Partial<WriteSettings>, appends: boolean): Promise<number> {
     const writer = new BatchWriter({
       ...this.#target(),
       version: BigInt(this.#triggerMs),
       settings: { rules: 'timestream', ...settings },
       write: (batch) => this.#write(batch),
     });
-    await this.#copyRows(writer).finally(() => writer.close());
+    await this.#copyRows(writer, appends).finally(() => writer.close());
     await writer.settled();
     return this.#stats.recordsIngested;
   }
 
-  async #copyRows(writer: BatchWriter): Promise<void> {
-    const { definition } = this.#query;
-    const { invocationMs, signal } = this.#context;
+  async #copyRows(writer: BatchWriter, appends: boolean): Promise<void> {
+    const { signal } = this.#context;
     const caller = this.#caller();
-    const runtime = `from_milliseconds(${invocationMs})`;
-    const sql = bindParameter(definition.queryString, 'scheduled_runtime', runtime);
+    const sql = await this.#statement(caller, appends);
     let nextToken: string | undefined;
     do {
       signal.throwIfAborted();
@@ -176,6 +179,18 @@ class RunWork {
         if (writer.isBusy) await writer.waitForCapacity();
       }
     } while (nextToken !== undefined);
+  }
+
+  /** If the target appends the rows, those of an append-only source keep their order of arrival. */
+  async #statement(caller: Caller, appends: boolean): Promise<string> {
+    const { queryString, targetConfiguration } = this.#query.definition;
+    const runtime = `from_milliseconds(${this.#context.invocationMs})`;
+    const sql = bindParameter(queryString, 'scheduled_runtime', runtime);
+    if (!appends) return sql;
+    const time = targetConfiguration?.timestreamConfiguration?.timeColumn;
+    const { columns } = await this.#deps.queries.prepare(sql, caller);
+    const at = columns.findIndex(({ name, hasArrival }) => hasArrival && name === time);
+    return at < 0 ? sql : withDefaultOrder(sql, at);
   }
 
   /** Returns the outcome, first writing an error report if records were rejected. */

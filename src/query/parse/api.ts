@@ -10,7 +10,7 @@ import type { Expression, Position } from './ast.ts';
 import type { AnyStatement } from './ast-definitions.ts';
 import { Cursor } from './cursor.ts';
 import { parseValue, parseExpression as readExpression } from './expressions.ts';
-import { tokenizeInSteps, tooDeep } from './lexer.ts';
+import { tokenize, tokenizeInSteps, tooDeep } from './lexer.ts';
 import { parseQuery } from './queries.ts';
 import { parseWholeExpression, parseWholeStatement } from './statements.ts';
 
@@ -91,4 +91,19 @@ const PIECES =
  */
 export function bindParameter(sql: string, name: string, value: string): string {
   return sql.replace(PIECES, (piece) => (piece === `@${name}` ? value : piece));
+}
+
+/**
+ * Adds an ORDER BY for the result column with this index to a valid query. One that has its own
+ * order, or limits its rows, is returned unchanged.
+ */
+export function withDefaultOrder(sql: string, column: number): string {
+  const statement = parseStatement(sql);
+  if (statement.kind !== 'query-statement') return sql;
+  const { orderBy, limit, offset } = statement.query;
+  if (orderBy.length > 0 || limit !== undefined || offset !== undefined) return sql;
+  const last = tokenize(sql).findLast(
+    ({ kind, text }) => kind !== 'end' && !(kind === 'symbol' && text === ';'),
+  );
+  return `${sql.slice(0, last?.until)} ORDER BY ${column + 1}`;
 }

@@ -35,6 +35,7 @@ export class UnloadPages implements PageSource {
   readonly #options: UnloadPagesOptions;
   readonly #directories = new Set<string>();
   readonly #files: ManifestFile[] = [];
+  #numbered = 0;
   #progress = 0;
   #isCancelled = false;
   #result: FixedPages | undefined;
@@ -105,7 +106,7 @@ export class UnloadPages implements PageSource {
 
   async #uploadOne({ path, directory, rows, bytes }: ResultFile): Promise<void> {
     const { buckets, unload } = this.#options;
-    const key = this.#key(`results/${directory}`, `.${extensionOf(unload)}`);
+    const key = this.#key(`results/${directory}`, `.${extensionOf(unload)}`, this.#nextFileId());
     if (Buffer.byteLength(key) > BUCKET_KEY_BYTES_MAX) {
       const text = `The generated S3 object key: ${key} is too long.`;
       throw new RunFailure('user', `${text} See documentation for more details.`);
@@ -115,9 +116,17 @@ export class UnloadPages implements PageSource {
     this.#files.push({ url: this.#url(key), rows, bytes });
   }
 
-  #key(directory: string, end: string): string {
+  /**
+   * The id begins with the file's number, so that the names sort in the order of the result. An
+   * import then appends the rows of one time in their order, even if they span two files.
+   */
+  #nextFileId(): string {
+    return (this.#numbered++).toString(16).padStart(8, '0') + randomUuid().slice(8);
+  }
+
+  #key(directory: string, end: string, id: string = randomUuid()): string {
     const { unload, queryId } = this.#options;
-    return `${unload.prefix}${directory}${queryId}_${randomUuid()}${end}`;
+    return `${unload.prefix}${directory}${queryId}_${id}${end}`;
   }
 
   #url(key: string): string {

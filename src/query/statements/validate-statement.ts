@@ -25,6 +25,8 @@ export interface ValidatedColumn {
   /** The table that the column comes from, if it is a plain column of a table. */
   readonly origin: { readonly database: string; readonly table: string } | undefined;
   readonly aliased: boolean;
+  /** Present if sorting by the column puts appended rows into their order of arrival. */
+  readonly hasArrival?: true;
 }
 
 export interface ValidatedStatement {
@@ -87,11 +89,12 @@ export function* validateInSteps(
     return { columns: described(fixedResult(statement, lookup).columns), parameters: [] };
   }
   return {
-    columns: statement.columns.map(({ name, type, origin, aliased }) => ({
+    columns: statement.columns.map(({ name, type, origin, aliased, arrival }) => ({
       name,
       type: wireType(type),
       origin: origin?.table,
       aliased,
+      ...(arrival && { hasArrival: true as const }),
     })),
     parameters: parametersOf(statement),
   };
