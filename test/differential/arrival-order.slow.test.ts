@@ -77,13 +77,17 @@ const nextExecutors = inTurns(EXECUTORS, 8);
 const nextTables = inTurns(Object.keys(LAYOUTS), 3);
 
 /** `$` stands for the table. In the reference, it has an order `k` without ties, and no arrival. */
-async function expectInOrder(sql: string, reference: string): Promise<void> {
+async function expectInOrder(
+  sql: string,
+  reference: string,
+  executors = nextExecutors,
+): Promise<void> {
   for (const table of nextTables()) {
     const rows = `(SELECT DISTINCT *, to_milliseconds(time) + n AS k FROM iot.${table})`;
     const own = sql.replaceAll('$', `iot.${table}`);
     const how = { reference: reference.replaceAll('$', rows), isOrdered: true };
     await expectReferenceResult(database, `/*+ NO_FAST_PATHS */ ${own}`, how);
-    await expectReferenceResult(database, own, { ...how, executors: nextExecutors() });
+    await expectReferenceResult(database, own, { ...how, executors: executors() });
   }
 }
 
@@ -206,4 +210,18 @@ test('a materialized view stores the last row to arrive', async () => {
   );
   await database.refresh('latest');
   await expectInOrder('SELECT * FROM iot.latest ORDER BY 1, 2', `${reference} ORDER BY 1, 2`);
+});
+
+test.each([
+  ['m_n', 'max_by(n, k)'],
+  ['last_over_time(m_v[1h])', 'max_by(v, k) FILTER (WHERE v IS NOT NULL)'],
+  ['resets(m_n[1h]) + count_over_time(m_n[1h])', 'count(*)'],
+])('PromQL reads samples in their order of arrival: %s', async (expression, aggregate) => {
+  await expectInOrder(
+    `SELECT host, part, time, value FROM promql($, '${expression}', ago(6h), now(), 1h) ORDER BY 1, 2, 3`,
+    `SELECT * FROM (SELECT host, part, time, CAST(${aggregate} AS double) AS value FROM $ GROUP BY 1, 2, 3)
+      WHERE value IS NOT NULL ORDER BY 1, 2, 3`,
+    // Some of the others have no memory for samples.
+    () => ['default', 'files', 'streamed', 'workers'],
+  );
 });
