@@ -135,7 +135,7 @@ interface EdgeInput {
 
 /**
  * Picks the first or last row of each group from the candidates of several kernels. On equal
- * timestamps their arrivals decide, and then the first tile wins, as when one kernel reads all tiles.
+ * timestamps their arrivals decide, and then the first tile wins, as when one kernel reads all.
  */
 export class MergedEdges {
   #timeLow: Int32Array = new Int32Array(0);
