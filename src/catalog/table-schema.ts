@@ -143,6 +143,15 @@ export class TableSchema {
     return !this.traits?.hasKey && this.dimensions.some((name) => name !== SLOT_DIMENSION);
   }
 
+  /**
+   * Whether appended rows are stored with their order of arrival. A table that is not append-only
+   * pays for that only once two rows without a key have shared a time.
+   */
+  get hasArrival(): boolean {
+    const { isLookup, isAppendOnly = false } = this.traits ?? {};
+    return !isLookup && (isAppendOnly || this.dimensionId(SLOT_DIMENSION) !== undefined);
+  }
+
   /** Resolves a current or former dimension name. */
   dimensionId(name: string): number | undefined {
     return this.#fields.dimensionIds.get(name);

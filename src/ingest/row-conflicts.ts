@@ -166,8 +166,9 @@ export class ConflictingWrite {
     settings.expectsConflicts = settings.onConflict !== undefined;
     const { arrivalOffset } = this.#numbering;
     if (arrivalOffset === undefined) settings.source = '';
-    // A table pays for the order of arrival only once two rows have shared a key.
-    else if (!isLookup && (this.#hasSlots || attempt > 0)) settings.arrivalOffset = arrivalOffset;
+    // A further attempt gives the table its first slot, and with that an order of arrival.
+    else if (this.#schema.hasArrival || (!isLookup && attempt > 0))
+      settings.arrivalOffset = arrivalOffset;
     for (const { row, series, id } of pending) {
       // All rows of a lookup table without a key conflict, so they skip the shared slots.
       const level = isLookup && series.bytes === 0 ? attempt + ID_BITS : attempt;

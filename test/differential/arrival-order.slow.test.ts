@@ -17,9 +17,9 @@ const HOURS = 7;
 /** The number of the table's three parts that are sealed. */
 const LAYOUTS = { hot: 0, mixed: 2, sealed: 3 };
 
-async function createAppendOnly(table: string): Promise<void> {
+async function createTable(table: string): Promise<void> {
   const { own } = database.world.catalog;
-  const schema = TableSchema.empty.withTraits({ isAppendOnly: true }).toJson();
+  const schema = TableSchema.empty.toJson();
   const definition = { createdMs: 0, updatedMs: 0, schema, cuts: [null], isNew: true };
   const retention = { memoryHours: 2000, magneticDays: 365 };
   const { id } = await own.startTableRestore({ database: 'iot', table, definition, retention });
@@ -44,10 +44,15 @@ function record(n: number, host: number, hoursAgo: number, part = 0) {
 }
 
 async function load(table: string, sealedParts: number): Promise<void> {
-  await createAppendOnly(table);
-  // These precede the first rows with equal keys, so they have no arrival.
+  await createTable(table);
+  // These were written before the table became append-only, so they have no arrival.
   const oldest = Array.from({ length: HOURS }, (_, hours) => record(hours - HOURS, 0, hours));
   await database.write(table, oldest);
+  await database.world.catalog.own.updateTable({
+    database: 'iot',
+    table,
+    traits: { isAppendOnly: true },
+  });
   await database.write(table, [record(0, 0, 0)]);
   for (const part of [0, 1, 2]) {
     const numbers = Array.from({ length: 70 }, (_, at) => 1 + 70 * part + at);
@@ -67,7 +72,7 @@ beforeAll(async () => {
   const probes = Array.from({ length: 3 * (2 * HOURS + 1) }, (_, at) =>
     record(at, at % 3, Math.floor(at / 3) / 2),
   );
-  await createAppendOnly('probes');
+  await createTable('probes');
   await database.write('probes', probes);
   await database.settle();
 });

@@ -90,6 +90,25 @@ describe('the order of arrival', () => {
     await expectOrder('log', upTo(93).slice(10));
   });
 
+  test('holds between rows that differ in a dimension, such as a state', async () => {
+    const states = ['open', 'stuck', 'ajar', 'closed', 'moving'];
+    const last = `SELECT max_by(state, time), min_by(state, time),
+      array_join(array_agg(state ORDER BY time), '>') FROM db.doors GROUP BY door`;
+    await run(
+      'CREATE TABLE db.doors (time timestamp, door varchar, state varchar) WITH (append_only = true)',
+      ...states.map((state) => `INSERT INTO db.doors VALUES (${DAY}, 'east', '${state}')`),
+    );
+    const expected = `moving,open,${states.join('>')}`;
+    expect(await run(last)).toBe(expected);
+    expect(await run("DELETE FROM db.doors WHERE door = 'none'", last)).toBe(expected);
+    expect(
+      await run(`SELECT d.state FROM (SELECT 'east' AS door, ${DAY} + 1s AS time) AS visit
+        ASOF JOIN db.doors AS d ON visit.door = d.door AND visit.time >= d.time`),
+    ).toBe('moving');
+    await run('CREATE TABLE db.copied_doors WITH (append_only = true) AS SELECT * FROM db.doors');
+    expect(await run(last.replace('db.doors', 'db.copied_doors'))).toBe(expected);
+  });
+
   test('does not separate peers, and does not show', async () => {
     expect(await run('SELECT DISTINCT rank() OVER (ORDER BY time) FROM db.log')).toBe('1');
     expect(await run('SELECT DISTINCT count(*) OVER (ORDER BY time) FROM db.log')).toBe('83');

@@ -5,7 +5,10 @@ import { nextTurn } from '../../host/timers.ts';
 import { MeasureShape, Series } from '../../ingest/api.ts';
 import { loadWriter } from './load-writer.ts';
 
-test('loadWriter() lets a batch overtake one that is retried only if they share no key', async () => {
+test.each([
+  [false, [0, 1, 2]],
+  [true, [1, 2, 0]],
+])('other batches overtake one that is retried only if they may: %s', async (mayReorder, order) => {
   const stored: number[] = [];
   let hasFailed = false;
   const writer = loadWriter({
@@ -13,6 +16,7 @@ test('loadWriter() lets a batch overtake one that is retried only if they share 
     table: 'events',
     accountId: '',
     version: 1n,
+    mayReorder,
     ingest: {
       async write({ position }) {
         if (!hasFailed) {
@@ -35,5 +39,5 @@ test('loadWriter() lets a batch overtake one that is retried only if they share 
     }
   }
   await writer.settled();
-  expect(stored).toEqual([2, 0, 1]);
+  expect(stored).toEqual(order);
 });

@@ -3,7 +3,7 @@
  * while the memory store is full. Clients have priority: a load leaves part of the memory to them.
  */
 import { isTransient, ServiceError } from '../../base/errors.ts';
-import { hash32 } from '../../base/hash.ts';
+import { SerialQueue } from '../../base/serial-queue.ts';
 import type { Backoff } from '../../host/backoff.ts';
 import {
   BatchWriter,
@@ -19,8 +19,8 @@ interface LoadWriterOptions extends Omit<BatchWriterOptions, 'write'> {
   readonly backoff: Pick<Backoff, 'wait' | 'reset'>;
   /** Whether the memory store has capacity beyond the share reserved for clients. */
   readonly hasCapacity: () => boolean;
-  /** May be set if the table is not append-only. That spares a comparison of the batches' keys. */
-  readonly mayReorder?: boolean;
+  /** Whether batches of rows with keys may be written side by side, as in tables that do not append. */
+  readonly mayReorder: boolean;
   /** Called per batch with the number of stored records, and how many of them were duplicates. */
   readonly onStored: (records: number, repeated: number) => void;
   readonly onRefused: (reason: string, lines: readonly [number, number]) => void;
@@ -28,47 +28,15 @@ interface LoadWriterOptions extends Omit<BatchWriterOptions, 'write'> {
 
 export function loadWriter(options: LoadWriterOptions): BatchWriter {
   const settings = { ...options.settings, isReported: true };
-  const writes = new OrderedWrites((batch) => write(batch, options));
+  // A batch that waits or is retried could be overtaken, which would change the order of arrival.
+  const appends = new SerialQueue();
   return new BatchWriter({
     ...options,
     settings,
     write: (batch) =>
-      options.mayReorder && !batch.hasKeyless ? write(batch, options) : writes.write(batch),
-  });
-}
-
-/**
- * Holds a batch back while an earlier one with a row of the same series and time is in flight.
- * It could otherwise overtake one that waits or is retried, and change the rows' order of arrival.
- */
-class OrderedWrites {
-  readonly #write: BatchWriterOptions['write'];
-  /** The latest write in flight that has a key, by the key's hash. */
-  readonly #latest = new Map<number, Promise<void>>();
-
-  constructor(write: BatchWriterOptions['write']) {
-    this.#write = write;
-  }
-
-  async write(batch: RecordBatch): Promise<void> {
-    const keys = keyHashes(batch);
-    const earlier = new Set(keys.map((key) => this.#latest.get(key)));
-    earlier.delete(undefined);
-    const writing =
-      earlier.size === 0 ? this.#write(batch) : Promise.all(earlier).then(() => this.#write(batch));
-    for (const key of keys) this.#latest.set(key, writing);
-    try {
-      await writing;
-    } finally {
-      for (const key of keys) if (this.#latest.get(key) === writing) this.#latest.delete(key);
-    }
-  }
-}
-
-function keyHashes({ series, time: { i32 }, records }: RecordBatch): readonly number[] {
-  return Array.from({ length: records }, (_, row) => {
-    const time = i32[2 * row]! ^ Math.imul(i32[2 * row + 1]!, 0x9e3779b1);
-    return hash32(series[row]!.packedValues, time) | 0;
+      options.mayReorder && !batch.hasKeyless
+        ? write(batch, options)
+        : appends.run(() => write(batch, options)),
   });
 }
 

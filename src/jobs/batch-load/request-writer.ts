@@ -43,7 +43,7 @@ export class RequestWriter {
       version,
       settings: { load },
       hasCapacity: () => true,
-      // Its batches neither wait nor are retried, so none overtakes another.
+      // Its batches neither wait nor are retried, so they keep their order in any case.
       mayReorder: true,
       onStored: (records, repeated) => {
         this.#loaded.stored += records - repeated;

@@ -68,6 +68,7 @@ export class InsertRun {
       ingest: { write: (batch, accountId) => this.#write(batch, accountId) },
       backoff: new Backoff(RETRY_POLICY, { ...deps, signal: this.#signal }),
       hasCapacity: deps.hasCapacity,
+      mayReorder: !table.schema.traits?.isAppendOnly,
       version: 1n,
       settings: {
         load: request.loadId,

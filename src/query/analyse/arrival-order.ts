@@ -11,7 +11,7 @@
  *     INSERT, CREATE TABLE … AS, UNLOAD            sort their rows (copy-order.ts)
  *
  * The field of a time names the column with its arrival, which each relation passes on with it.
- * Tables in which no two rows have shared a key have no such column, and nothing here affects them.
+ * Tables that do not append rows have no such column, and nothing here affects them.
  */
 import { literal } from './build.ts';
 import { columnExpression } from './environment.ts';

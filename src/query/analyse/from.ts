@@ -224,7 +224,7 @@ function tableScan(
       hidden.set(source.name, column);
     }
     const timeAt = schema.columns.findIndex(({ kind }) => kind === 'time');
-    const arrival = timeAt >= 0 && schema.hasSlots && hidden.get(ARRIVAL_COLUMN_NAME);
+    const arrival = timeAt >= 0 && schema.hasArrival && hidden.get(ARRIVAL_COLUMN_NAME);
     const at = Math.max(timeAt, 0);
     if (fields[at]) fields[at] = { ...fields[at], hidden, ...(arrival && { arrival }) };
   }

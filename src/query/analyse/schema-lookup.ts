@@ -44,6 +44,8 @@ export interface TableSchema {
   readonly traits?: TableTraits | undefined;
   /** Whether rows have been appended beside others with the same key. */
   readonly hasSlots?: boolean;
+  /** Whether a hidden column orders the rows of one time (arrival-order.ts). */
+  readonly hasArrival?: boolean;
   /** The table's only measure name. */
   readonly defaultMeasureName?: string | undefined;
   /** Returns the names in the order of CREATE TABLE, if the table was created that way. */

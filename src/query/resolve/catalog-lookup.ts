@@ -151,6 +151,7 @@ export class CatalogLookup implements SchemaLookup {
       hidden: mayAppend ? APPEND_FIELDS : undefined,
       traits: schema.traits,
       hasSlots,
+      hasArrival: schema.hasArrival,
       defaultMeasureName: schema.measures.size === 1 ? schema.measureNames[0] : undefined,
     };
   }

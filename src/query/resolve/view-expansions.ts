@@ -9,7 +9,6 @@ import { validation } from '../../base/errors.ts';
 import { ARRIVAL_COLUMN_NAME } from '../../base/hidden-columns.ts';
 import { unionOf, withoutAll } from '../../base/intervals.ts';
 import { VIEW_DEPTH_MAX, VIEW_REFERENCES_MAX, VIEW_SCANS_MAX } from '../../base/limits/views.ts';
-import { SLOT_DIMENSION } from '../../base/names.ts';
 import {
   type AccountState,
   type CatalogState,
@@ -104,8 +103,12 @@ export class ViewExpansions {
           table,
           ...((isSource || includesExpired) && { includesExpired: true }),
         };
-        const hasSlots = schema.dimensionId(SLOT_DIMENSION) !== undefined;
-        return { ref, columns: visible, ...(hasSlots && { hasSlots, hidden: [ARRIVAL_FIELD] }) };
+        const { hasArrival } = schema;
+        return {
+          ref,
+          columns: visible,
+          ...(hasArrival && { hasArrival, hidden: [ARRIVAL_FIELD] }),
+        };
       },
     };
     const query = materializedViewQuery(planned, source, includesExpired);
