@@ -36,6 +36,7 @@ const store = createServer((request, response) => {
     if (key === 'unknown') return refuse(400, 'KMS.NotFoundException');
     const isNew = method === 'PUT' ? !url.includes('uploadId') : url.includes('?uploads');
     if (isNew) files.push([algorithm, key].join(' ').trim());
+    response.setHeader('x-amz-request-id', '1');
     return response.end(method === 'PUT' ? '' : '<Result><UploadId>1</UploadId></Result>');
   });
 });

@@ -11,8 +11,14 @@ import { createServer, type IncomingMessage, request, type ServerResponse } from
  *   pass      the store's response is forwarded
  *   lose      the store executes it, but the connection breaks before or during the response
  *   a status  the request is not forwarded; an error code, if given, is returned in S3's format
+ *   a page    the request is not forwarded, and the proxy answers with a text of its own
  */
-export type Fate = 'pass' | 'lose' | number | Refusal;
+export type Fate = 'pass' | 'lose' | number | Refusal | Page;
+
+interface Page {
+  readonly status: number;
+  readonly text: string;
+}
 
 interface Refusal {
   readonly status: number;
@@ -31,10 +37,10 @@ export async function openLossyGateway(
   const server = createServer((incoming, answer) => {
     const fate = decide(incoming);
     if (fate === 'pass' || fate === 'lose') return forward(store, incoming, answer, fate);
-    const { status, code } = typeof fate === 'number' ? { status: fate, code: undefined } : fate;
+    const { status, text } = pageOf(fate);
     incoming.resume();
     answer.writeHead(status, { connection: 'close' });
-    answer.end(code && `<Error><Code>${code}</Code><Message>${code}</Message></Error>`);
+    answer.end(text);
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');
   const address = server.address();
@@ -47,6 +53,13 @@ export async function openLossyGateway(
       await once(server, 'close');
     },
   };
+}
+
+function pageOf(fate: number | Refusal | Page): Page {
+  if (typeof fate === 'number') return { status: fate, text: '' };
+  if ('text' in fate) return fate;
+  const { status, code } = fate;
+  return { status, text: `<Error><Code>${code}</Code><Message>${code}</Message></Error>` };
 }
 
 function forward(

@@ -5,12 +5,7 @@
  * resumes at its offset, provided that the file has not changed.
  */
 import { createHash } from 'node:crypto';
-import {
-  GetObjectCommand,
-  HeadObjectCommand,
-  ListObjectsV2Command,
-  PutObjectCommand,
-} from '@aws-sdk/client-s3';
+import { GetObjectCommand, ListObjectsV2Command, PutObjectCommand } from '@aws-sdk/client-s3';
 import { BUCKET_READ_TRIES_MAX } from '../../base/limits/buckets.ts';
 import { OBJECT_PART_BYTES } from '../../base/limits/substrate.ts';
 import type { Disk } from '../../host/disk.ts';
@@ -21,6 +16,7 @@ import {
   errorStatusOf,
   isTransient,
   type S3Access,
+  type S3Location,
   S3Requests,
 } from '../objects/s3-requests.ts';
 import { type EncryptionMembers, uploadInParts } from '../objects/upload-in-parts.ts';
@@ -42,14 +38,8 @@ export interface S3BucketsOptions {
   readonly timers: Timers;
 }
 
-const NOT_FOUND = 404;
 const NOT_IMPLEMENTED = 501;
 const MARK_BYTES = 12;
-
-interface S3Location {
-  readonly Bucket: string;
-  readonly Key: string;
-}
 
 export class S3Buckets implements Buckets {
   readonly #options: S3BucketsOptions;
@@ -169,13 +159,9 @@ export class S3Buckets implements Buckets {
   }
 
   async #head(target: S3Location) {
-    const command = new HeadObjectCommand(target);
-    try {
-      return await this.#requests.try(() => this.#requests.client.send(command));
-    } catch (error) {
-      if (errorStatusOf(error) === NOT_FOUND) return undefined;
+    return await this.#requests.head(target).catch((error: unknown) => {
       throw failure(target.Bucket, error);
-    }
+    });
   }
 
   async #try<T>(bucket: string, attempt: () => Promise<T>): Promise<T> {

@@ -18,7 +18,6 @@ import { createHash } from 'node:crypto';
 import {
   CopyObjectCommand,
   GetObjectCommand,
-  HeadObjectCommand,
   ListObjectsV2Command,
   PutObjectCommand,
 } from '@aws-sdk/client-s3';
@@ -37,10 +36,12 @@ import {
 import {
   continuationOf,
   errorStatusOf,
+  RANGE_NOT_SATISFIABLE,
   type S3Access,
   S3Requests,
   type SilenceLimits,
 } from './s3-requests.ts';
+import { isNoSuchKey } from './s3-responses.ts';
 import { type PutTarget, uploadInParts } from './upload-in-parts.ts';
 
 export interface S3ObjectsOptions {
@@ -60,9 +61,7 @@ export interface S3ObjectsOptions {
 const MARK_BYTES = 12;
 /** Page size of a listing: the maximum in S3. Other stores may return fewer keys. */
 const LISTED_MAX = 1000;
-const NOT_FOUND = 404;
 const PRECONDITION_FAILED = 412;
-const RANGE_NOT_SATISFIABLE = 416;
 const NOT_IMPLEMENTED = 501;
 /** The name is hidden, so it cannot be the key of an object. */
 const PROBE = '.probe';
@@ -263,7 +262,9 @@ export class S3Objects implements ReplaceableObjects {
       return 'stored';
     } catch (error) {
       if (errorStatusOf(error) !== PRECONDITION_FAILED) throw error;
-      return (await this.#markOf(target)) === target.mark ? 'stored' : 'present';
+      const mark = await this.#markOf(target);
+      if (mark === undefined) throw error;
+      return mark === target.mark ? 'stored' : 'present';
     }
   }
 
@@ -285,14 +286,8 @@ export class S3Objects implements ReplaceableObjects {
 
   /** The mark of the object, '' if it has none, or undefined when there is no object. */
   async #markOf({ bucket, name }: Omit<PutTarget, 'mark'>): Promise<string | undefined> {
-    const command = new HeadObjectCommand({ Bucket: bucket, Key: name });
-    try {
-      const { Metadata } = await this.#requests.try(() => this.#requests.client.send(command));
-      return Metadata?.['mark'] ?? '';
-    } catch (error) {
-      if (errorStatusOf(error) === NOT_FOUND) return undefined;
-      throw error;
-    }
+    const found = await this.#requests.head({ Bucket: bucket, Key: name });
+    return found && (found.Metadata?.['mark'] ?? '');
   }
 
   /** If the connection fails, `read` is called again with the whole body. */
@@ -317,7 +312,7 @@ export class S3Objects implements ReplaceableObjects {
         return await read(Body as AsyncIterable<Uint8Array>);
       });
     } catch (error) {
-      if (errorStatusOf(error) === NOT_FOUND) return undefined;
+      if (isNoSuchKey(error)) return undefined;
       throw error;
     }
   }

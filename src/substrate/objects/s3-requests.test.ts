@@ -34,7 +34,7 @@ it('a large upload may outlast the silence that ends other requests', async () =
   const held = new Map<string, () => void>();
   const server = createServer((request, response) => {
     held.set(request.url?.split('?')[0] ?? '', () =>
-      request.resume().on('end', () => response.end()),
+      request.resume().on('end', () => response.setHeader('etag', '"1"').end()),
     );
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');

@@ -1,6 +1,6 @@
 /**
  * Sends requests to an S3-compatible store and retries transient failures, such as throttling, a
- * restart or a timeout:
+ * restart, a timeout or the page of a proxy (s3-responses.ts):
  *
  *   attempt ─► transient error ─► exponential backoff ─► … ─► fail after OBJECT_RETRY_MS_MAX
  *
@@ -9,7 +9,14 @@
  * two seconds.
  */
 
-import { DeleteObjectCommand, S3Client } from '@aws-sdk/client-s3';
+import { Readable } from 'node:stream';
+import {
+  DeleteObjectCommand,
+  GetObjectCommand,
+  HeadObjectCommand,
+  type HeadObjectOutput,
+  S3Client,
+} from '@aws-sdk/client-s3';
 import {
   OBJECT_CONNECT_MS_MAX,
   OBJECT_CONNECTIONS_MAX,
@@ -20,6 +27,7 @@ import {
 import { Semaphore } from '../../base/semaphore.ts';
 import { backoffDelayMs } from '../../host/backoff.ts';
 import type { Timers } from '../../host/timers.ts';
+import { isNoSuchKey, UnverifiedResponse, verifyResponses } from './s3-responses.ts';
 
 export interface S3Access {
   /** Undefined for Amazon's own endpoint in the region. */
@@ -40,6 +48,11 @@ export interface SilenceLimits {
   readonly usualMs?: number;
   /** For requests with a large body. */
   readonly uploadMs?: number;
+}
+
+export interface S3Location {
+  readonly Bucket: string;
+  readonly Key: string;
 }
 
 const LARGE_BODY_BYTES = 128 * 1024;
@@ -84,24 +97,55 @@ export class S3Requests {
     }
   }
 
+  /** Returns the metadata of an object, or undefined if the store says that it does not exist. */
+  head(target: S3Location): Promise<HeadObjectOutput | undefined> {
+    return this.#tryUnlessAbsent(target, () => this.client.send(new HeadObjectCommand(target)));
+  }
+
   /** Amazon S3 reports success for a missing key, whereas other stores answer 404. */
-  async delete(target: { readonly Bucket: string; readonly Key: string }): Promise<void> {
-    try {
-      await this.try(() => this.client.send(new DeleteObjectCommand(target)));
-    } catch (error) {
-      const isGone = errorStatusOf(error) === NOT_FOUND && (error as Error).name !== 'NoSuchBucket';
-      if (!isGone) throw error;
-    }
+  async delete(target: S3Location): Promise<void> {
+    await this.#tryUnlessAbsent(target, () => this.client.send(new DeleteObjectCommand(target)));
   }
 
   close(): void {
     this.client.destroy();
     this.#uploadClient.destroy();
   }
+
+  /**
+   * Like try(), but returns undefined if the object does not exist. It is for requests whose
+   * responses may have no body, and so no error code. A GET then decides, because its 404 has one.
+   */
+  #tryUnlessAbsent<T>(target: S3Location, attempt: () => Promise<T>): Promise<T | undefined> {
+    return this.try(async () => {
+      try {
+        return await attempt();
+      } catch (error) {
+        if (isNoSuchKey(error)) return undefined;
+        if (error instanceof UnverifiedResponse && (await this.#isAbsent(target))) return undefined;
+        throw error;
+      }
+    });
+  }
+
+  async #isAbsent(target: S3Location): Promise<boolean> {
+    try {
+      const command = new GetObjectCommand({ ...target, Range: 'bytes=0-0' });
+      const { Body } = await this.client.send(command);
+      // A store may ignore the range, and send the whole object.
+      if (Body instanceof Readable) Body.destroy();
+      return false;
+    } catch (error) {
+      if (isNoSuchKey(error)) return true;
+      // An empty object has no first byte.
+      if (errorStatusOf(error) === RANGE_NOT_SATISFIABLE) return false;
+      throw error;
+    }
+  }
 }
 
 function newClient({ endpoint, region, credentials }: S3Access, silenceMs: number): S3Client {
-  return new S3Client({
+  const client = new S3Client({
     region,
     ...(endpoint && { endpoint }),
     ...(credentials && { credentials }),
@@ -123,6 +167,7 @@ function newClient({ endpoint, region, credentials }: S3Access, silenceMs: numbe
       httpsAgent: { maxSockets: OBJECT_CONNECTIONS_MAX },
     },
   });
+  return verifyResponses(client);
 }
 
 /** What the SDK adds to an error if it has received a response. */
@@ -149,7 +194,7 @@ export function continuationOf(page: {
 
 const REDIRECTION = 300;
 const FORBIDDEN = 403;
-const NOT_FOUND = 404;
+export const RANGE_NOT_SATISFIABLE = 416;
 const NOT_IMPLEMENTED = 501;
 /** A timeout, concurrent conditional puts, or throttling. */
 const TRANSIENT_STATUSES = [408, 409, 429];
@@ -174,6 +219,7 @@ const CONNECTION_FAILURES = [
 /** Whether the same request may succeed later. */
 export function isTransient(error: unknown): boolean {
   if (!(error instanceof Error)) return false;
+  if (error instanceof UnverifiedResponse) return true;
   const status = errorStatusOf(error);
   if (TRANSIENT_ERRORS.includes(error.name)) return true;
   if (status === undefined) {
