@@ -138,6 +138,9 @@ export function cellToken(keys: readonly AccessKey[]): string {
   return createHmac('sha256', secrets.join('\n')).update('cell').digest('hex');
 }
 
+/** What a server's own 404 says. A proxy that cannot reach the cell for a moment says otherwise. */
+const NO_ROUTE = /UnknownOperationException|no such step/;
+
 /** `post` must add the token. */
 export function cellClient(post: HttpPost, origin: string, newSignal: () => AbortSignal): CallCell {
   return async (step, ...[request, bytes = new Uint8Array(0)]) => {
@@ -148,7 +151,7 @@ export function cellClient(post: HttpPost, origin: string, newSignal: () => Abor
       },
     );
     if (status === 200) return step === 'read' ? body : JSON.parse(`${body}`);
-    if (status === 404)
+    if (status === 404 && NO_ROUTE.test(`${body}`))
       throw new CellRefusal(`${origin} runs without --cell, or a release before 0.6.0`);
     throw new (status === 400 || status === 403 ? CellRefusal : Error)(`${origin}: ${body}`);
   };

@@ -64,8 +64,9 @@ export class SnsReceiver implements Receiver {
       MessageAttributes: { queryArn: attribute(queryArn), notificationType: attribute(type) },
     });
     try {
-      await this.#clientOf(region).send(command, { abortSignal: signal });
-      return { kind: 'taken' };
+      const { MessageId } = await this.#clientOf(region).send(command, { abortSignal: signal });
+      if (MessageId !== undefined) return { kind: 'taken' };
+      return { kind: 'failed', reason: 'the response has no message id, so it is not from SNS' };
     } catch (error) {
       if (!(error instanceof SNSServiceException)) throw error;
       const reason = `SNS answers ${error.name}: ${error.message}`;
@@ -93,7 +94,10 @@ const TRANSIENT_ERRORS = ['ExpiredToken', 'ExpiredTokenException', 'RequestExpir
 
 function isTransient(error: SNSServiceException): boolean {
   const { httpStatusCode: status = 0 } = error.$metadata;
+  // The SDK names every 404 `NotFound`, but only a response of SNS has that code in its body.
+  const isFromProxy = status === 404 && Reflect.get(error, 'Code') === undefined;
   return (
+    isFromProxy ||
     status >= 500 ||
     status === 429 ||
     /Throttl/.test(error.name) ||

@@ -24,8 +24,11 @@ export interface WebhookOptions {
   readonly clock: Clock;
 }
 
-/** Retryable client errors: Request Timeout, Too Early and Too Many Requests. */
-const TRANSIENT_STATUSES = [408, 425, 429];
+/**
+ * Retryable client errors: Not Found, which a reverse proxy returns while the receiver restarts,
+ * Request Timeout, Too Early and Too Many Requests.
+ */
+const TRANSIENT_STATUSES = [404, 408, 425, 429];
 
 export class WebhookReceiver implements Receiver {
   readonly name = 'webhook';
