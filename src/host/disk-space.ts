@@ -19,6 +19,7 @@ import {
   SPILL_STEP_BYTES,
 } from '../base/limits/store.ts';
 import { BackgroundTask } from './background-task.ts';
+import { blockBytesOf } from './block-size.ts';
 import type { Logger } from './logger.ts';
 import type { Timers } from './timers.ts';
 
@@ -151,6 +152,7 @@ export interface FreeSpace {
 
 /** Free space in the file system that holds a directory. */
 export async function freeSpace(directory: string): Promise<FreeSpace> {
-  const { bavail, blocks, bsize } = await statfs(directory);
-  return { freeBytes: bavail * bsize, totalBytes: blocks * bsize };
+  const counts = await statfs(directory);
+  const blockBytes = await blockBytesOf(directory, counts);
+  return { freeBytes: counts.bavail * blockBytes, totalBytes: counts.blocks * blockBytes };
 }
