@@ -1,21 +1,11 @@
 /**
  * Tests `tessera demo` with the queries that users try on its data: AWS's samples and Grafana's.
  */
-import { readFile } from 'node:fs/promises';
 import { beforeAll, expect, test } from 'vitest';
-import { expandMacros } from '../../console/query/macros.ts';
+import { drawPanel, panelsOf } from '../support/grafana-panels.ts';
 import { rowsOf } from '../support/rows.ts';
 import { sharedTessera } from '../support/shared-tessera.ts';
 import { runCommand } from '../support/tessera.ts';
-
-interface Panel {
-  readonly title: string;
-  readonly targets: readonly [{ readonly rawQuery: string }];
-}
-
-const { panels } = JSON.parse(await readFile('deploy/grafana/hosts.json', 'utf8')) as {
-  readonly panels: readonly Panel[];
-};
 
 /**
  * These queries have the forms, names and conditions of those in the service's guide and console.
@@ -67,12 +57,6 @@ test.each(SAMPLE_QUERIES)('an AWS sample query returns rows: %s', async (sql) =>
   expect(await rowsOf(query, sql)).not.toEqual([]);
 });
 
-test.each(panels.map(({ title, targets }) => ({ title, sql: targets[0].rawQuery })))(
-  'the panel $title of the Grafana dashboard has rows',
-  async ({ sql }) => {
-    const toMs = Date.now() + 1000;
-    const names = { database: 'sampleDB', table: 'HostMetrics' };
-    const values = { fromMs: toMs - 900_000, toMs, intervalMs: 10_000, ...names };
-    expect(await rowsOf(query, expandMacros(sql, values).sql)).not.toEqual([]);
-  },
-);
+test.each(panelsOf('hosts'))('the Grafana panel $title shows data', async (panel) => {
+  expect(await drawPanel(query, panel)).toBeGreaterThan(0);
+});

@@ -2,9 +2,8 @@ import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { expandMacros } from '../../console/query/macros.ts';
 import { CommandFolder, type StartedServer } from '../support/command-folder.ts';
-import { rowsOf } from '../support/rows.ts';
+import { drawPanel, panelsOf } from '../support/grafana-panels.ts';
 import { clientsOf } from '../support/tessera.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..');
@@ -17,12 +16,6 @@ const TELEGRAF_LINES = [
   'system,host=a load1=0.25,n_cpus=2i',
   'disk,device=vda1,fstype=ext4,host=a,mode=rw,path=/ used_percent=12.5',
 ];
-
-interface Dashboard {
-  readonly panels: readonly {
-    readonly targets: readonly [{ readonly rawQuery: string; readonly table: string }];
-  }[];
-}
 
 let directory: CommandFolder;
 let server: StartedServer;
@@ -72,22 +65,19 @@ test('Telegraf and Grafana', async () => {
   const create = new URLSearchParams({ q: `CREATE DATABASE "${database}"` });
   expect((await send('/query', `${create}`, form)).status).toBe(200);
   const nowMs = Date.now();
-  const lines = TELEGRAF_LINES.map((line) => `${line} ${nowMs}000000\n`).join('');
+  const lines = [
+    ...TELEGRAF_LINES,
+    ...TELEGRAF_LINES.map((line) => line.replace('host=a', 'host=b')),
+  ]
+    .map((line) => `${line} ${nowMs}000000\n`)
+    .join('');
   const packed = { 'Content-Encoding': 'gzip' };
   const written = await send(`/write?db=${database}`, gzipSync(lines), packed);
   expect(written.status, await written.text()).toBe(204);
 
   const { query } = clientsOf(server);
-  const text = readFileSync(join(ROOT, 'deploy', 'grafana', 'telegraf.json'), 'utf8');
-  for (const { targets } of (JSON.parse(text) as Dashboard).panels) {
-    const { rawQuery, table } = targets[0];
-    const range = { fromMs: nowMs - 900_000, toMs: nowMs + 1000, intervalMs: 10_000 };
-    const { sql } = expandMacros(rawQuery, {
-      ...range,
-      database,
-      table: table.replaceAll('"', ''),
-    });
-    expect(await rowsOf(query, sql), sql).toHaveLength(1);
+  for (const panel of panelsOf('telegraf')) {
+    expect(await drawPanel(query, panel), `${panel.title} has a line for each host`).toBe(2);
   }
 });
 
