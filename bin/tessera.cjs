@@ -2,6 +2,11 @@
 // CommonJS, so that this is done before anything else is loaded: how Node's parts, which are made for
 // small programs, are to treat a database.
 require('./node-version.cjs');
+const unbuilt = require('./build-clone.cjs').buildClone();
+if (unbuilt) {
+  console.error(`tessera: ${unbuilt}`);
+  process.exit(1);
+}
 const { enableCompileCache } = require('node:module');
 const { join } = require('node:path');
 

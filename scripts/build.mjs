@@ -54,3 +54,5 @@ writeFileSync(join(folder, 'sbom.cdx.json'), JSON.stringify(sbomOf(manifest, shi
 const library = readFileSync(join(root, 'src', 'testing.ts'), 'utf8');
 const { outputText: types } = ts.transpileDeclaration(library, { fileName: 'testing.ts' });
 writeFileSync(join(folder, 'testing.d.ts'), types);
+// This file comes last, because it tells bin/build-clone.cjs that the build is complete.
+writeFileSync(join(folder, '.tessera-version'), manifest.version);

@@ -3,7 +3,8 @@
  * nothing has changed since the last time, it takes a few milliseconds and does nothing.
  *
  * npm runs this file as well (`prepare` in package.json): before it packs the program, when it has
- * installed into the checkout, and when the checkout or its repository is installed.
+ * installed into the checkout, and when it installs the repository. Since version 12, it does not
+ * when it links the checkout into another project or globally. bin/build-clone.cjs then does.
  */
 require('../bin/node-version.cjs');
 const { spawnSync } = require('node:child_process');
@@ -109,8 +110,8 @@ function sourcesFingerprint() {
   for (const file of ['build.mjs', 'build-console.mjs']) {
     addFile(hash, path.join(root, 'scripts', file));
   }
-  // The build contains the code of packages.
-  addFile(hash, path.join(root, 'package-lock.json'));
+  // The build contains the version, and the code of packages.
+  for (const file of ['package.json', 'package-lock.json']) addFile(hash, path.join(root, file));
   return hash.digest('hex');
 }
 

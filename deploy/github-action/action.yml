@@ -25,7 +25,8 @@ runs:
         if [ -z "$PACKAGE" ]; then
           PACKAGE="$directory/$(npm pack --silent --pack-destination "$directory" "$GITHUB_ACTION_PATH/../..")"
         fi
-        npm install --prefix "$directory" --no-audit --no-fund "$PACKAGE"
+        # npm 12 installs from a URL or a git repository only if that is allowed.
+        npm install --prefix "$directory" --no-audit --no-fund --allow-remote=root --allow-git=root "$PACKAGE"
         programs="$directory/node_modules/.bin"
         # FLAGS is unquoted so that the shell splits it into separate arguments.
         "$programs/tessera" serve --data "$directory/data" --ready-file "$directory/ready.env" $FLAGS \
