@@ -1,8 +1,9 @@
 # Publishes the version that package.json names: to npm, as a release of this repository with the
 # same file, and as an image. The owner starts it by hand, on the commit that is to be released.
 #
-# It needs one secret, NPM_TOKEN, which may publish tessera-db. The image goes to the registry of
-# GitHub, ghcr.io, under the name of this repository.
+# The npm package is only staged, and becomes public when a maintainer approves it. npm identifies
+# this workflow as a trusted publisher, by the name of this file. CONTRIBUTING.md has the steps. The
+# image goes to the registry of GitHub, ghcr.io, under the name of this repository.
 name: Release
 on: workflow_dispatch
 permissions:
@@ -21,7 +22,9 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
-        with: { node-version: 24, registry-url: "https://registry.npmjs.org" }
+        with: { node-version: 24, check-latest: true, registry-url: "https://registry.npmjs.org" }
+      # The npm that comes with Node may be too old for `npm stage`.
+      - run: npm install --global npm@12
       - run: npm ci --ignore-scripts
       - id: pack
         run: |
@@ -35,8 +38,9 @@ jobs:
           npm pack
           # What the changelog says of this version.
           awk -v heading="## $version" '/^## /{ is = index($0, heading) == 1; next } is' CHANGELOG.md > notes.md
-      - run: npm publish --provenance --access public "tessera-db-$VERSION.tgz"
+      - run: npm stage publish --provenance --access public "./tessera-db-$VERSION.tgz"
         env:
+          # Only the first version needs this, because a package must exist to have a trusted publisher.
           NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}
           VERSION: ${{ steps.pack.outputs.version }}
       - run: |

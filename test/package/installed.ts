@@ -2,16 +2,19 @@
  * Helpers for the package tests: running npm with the test's Node, and a smoke test of an installed
  * program.
  */
-import { execFile } from 'node:child_process';
-import { existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { createReadStream, existsSync, readFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
 import {
   CreateDatabaseCommand,
   CreateTableCommand,
   WriteRecordsCommand,
 } from '@aws-sdk/client-timestream-write';
-import { expect } from 'vitest';
+import { expect, onTestFinished } from 'vitest';
 import { NPM_ONLINE } from '../harness/environment.ts';
 import { codeBlockWith } from '../support/guide-blocks.ts';
 import { startTessera } from '../support/tessera.ts';
@@ -26,13 +29,24 @@ interface Place {
   readonly programs?: string;
 }
 
+function pathWith(programs: string | undefined): string {
+  return [programs, process.env['PATH']].filter(Boolean).join(':');
+}
+
+/** Returns a URL of the file, which is valid until the end of the test. */
+export async function serveFile(file: string): Promise<string> {
+  const server = createServer((_, response) => createReadStream(file).pipe(response));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => server.close().closeAllConnections());
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}/${basename(file)}`;
+}
+
 /** Runs lines of the shell, and returns their output on stdout. */
-export async function shell(lines: string, { cwd, programs = '' }: Place): Promise<string> {
-  const path = [programs, process.env['PATH']].filter(Boolean).join(':');
+export async function shell(lines: string, { cwd, programs }: Place): Promise<string> {
   const { stdout } = await run('sh', ['-c', lines], {
     cwd,
     // The error of a failed command includes stderr, where npm then lists its requests.
-    env: { ...process.env, ...NPM_ONLINE, npm_config_loglevel: 'http', PATH: path },
+    env: { ...process.env, ...NPM_ONLINE, npm_config_loglevel: 'http', PATH: pathWith(programs) },
     timeout: COMMAND_MS_MAX,
   });
   return stdout;
@@ -80,5 +94,41 @@ export async function expectReadmeExamples(cwd: string): Promise<void> {
     expect(existsSync(join(cwd, 'node_modules/tessera-db/deploy/grafana/hosts.json'))).toBe(true);
   } finally {
     await server.dispose();
+  }
+}
+
+/** Runs the GitHub Action with `source` as its input `package`, and then a later step of the job. */
+export async function expectAction(source: string, place: Place): Promise<void> {
+  const { cwd } = place;
+  const action = readFileSync(join('deploy', 'github-action', 'action.yml'), 'utf8');
+  const [, script = ''] = /^ {6}run: \|\n((?: {8}.*\n)+)/m.exec(action) ?? [];
+  const paths = { GITHUB_ENV: join(cwd, 'env'), GITHUB_PATH: join(cwd, 'path') };
+  // As in a job, no npm waits for the server.
+  const noNpm = { npm_lifecycle_event: undefined };
+  // The server stays, as that of a job does, and ends with the group of processes.
+  const step = spawn('bash', ['--noprofile', '-eo', 'pipefail', '-c', script], {
+    cwd,
+    detached: true,
+    env: {
+      ...process.env,
+      ...NPM_ONLINE,
+      ...noNpm,
+      ...paths,
+      PATH: pathWith(place.programs),
+      RUNNER_TEMP: cwd,
+      PACKAGE: source,
+      GITHUB_ACTION_PATH: join(process.cwd(), 'deploy', 'github-action'),
+      FLAGS: '--in-memory --port 0',
+    },
+    stdio: 'inherit',
+  });
+  expect((await once(step, 'exit'))[0]).toBe(0);
+  try {
+    const programs = readFileSync(paths.GITHUB_PATH, 'utf8').trim();
+    const settings = `set -a; . ${paths.GITHUB_ENV}; set +a`;
+    const answer = await shell(`${settings}; tessera query "SELECT 41 + 1"`, { cwd, programs });
+    expect(answer).toBe('_col0\n42\n');
+  } finally {
+    process.kill(-step.pid!);
   }
 }
