@@ -20,6 +20,7 @@ import { compressors } from 'hyparquet-compressors';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { needs } from '../harness/needs.ts';
 import { CommandFolder, type StartedServer } from '../support/command-folder.ts';
+import { drawPanel } from '../support/grafana-panels.ts';
 import { codeBlocks, codeBlockWith } from '../support/guide-blocks.ts';
 import { pythonSdk } from '../support/installed-tools.ts';
 import { rowsOf } from '../support/rows.ts';
@@ -46,6 +47,7 @@ const SQL = {
   undoDelete: recipe('change-rows', 'SHOW MUTATIONS'),
   undoImport: recipe('change-rows', 'UNDO IMPORT'),
   changeRows: recipe('change-rows', 'EXPLAIN DELETE'),
+  grafana: recipe('grafana', '$__timeFilter'),
   prometheus: recipe('prometheus', 'node_load1'),
   staleViews: recipe('runbooks', 'stale_bins'),
   failingViews: recipe('runbooks', 'refresh_error'),
@@ -147,6 +149,15 @@ test('every SQL block of the README and the guides is run here, or has a reason 
     .map(({ code }) => code);
   const covered = [...Object.values(SQL), ...cookbook, ...NOT_RUN];
   expect(sql.filter((code) => !covered.includes(code))).toEqual([]);
+});
+
+test('grafana.md draws a line for each host', async () => {
+  const records = ['a', 'b'].map((host) => multi({ host }, Date.now(), { used_percent: 1 }));
+  await createTable('telegraf.mem', records);
+  const rawQuery = SQL.grafana.trim();
+  const target = { rawQuery, database: '', table: '', format: 1, waitForResult: true };
+  const panel = { title: 'the guide', type: 'timeseries', targets: [target] } as const;
+  expect(await drawPanel(clients.query, panel)).toBe(2);
 });
 
 test('alerting.md keeps a limit for each room', async () => {

@@ -1,6 +1,6 @@
 /**
- * Installs the program from its repository, which contains only the sources, with the commands of the
- * installation guide and with each supported version of npm. Only npm 12 starts from an unbuilt
+ * Installs the program from its repository, which contains only the sources, with the commands of
+ * the installation guide and each supported version of npm. Only npm 12 starts from an unbuilt
  * clone, because it is the one that skips the build, and every build takes many seconds.
  */
 import { execFileSync, spawnSync } from 'node:child_process';

@@ -8,7 +8,7 @@
  *   404      an error code such as NoSuchKey or NoSuchBucket, which a response to HEAD cannot have
  *   200      a request id, an ETag, or the XML document that the request asks for
  *
- * Any other response with these statuses fails with UnverifiedResponse, which s3-requests.ts retries.
+ * Any other response with these statuses fails with UnverifiedResponse, which is retried.
  */
 import { Readable } from 'node:stream';
 import type { S3Client } from '@aws-sdk/client-s3';
