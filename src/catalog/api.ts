@@ -103,6 +103,7 @@ export {
 export { listedTables, markerSettings } from './marker-tables.ts';
 export {
   allViewsOf,
+  backfilledBins,
   downsampledViews,
   finalBefore,
   finalBins,

@@ -69,8 +69,9 @@ function withIgnored(view: Materialization, written: readonly MsRange[]): Materi
   return { ...view, ignored: unionOf([...(view.ignored ?? []), ...added], STALE_RANGES_MAX) };
 }
 
+/** No mutation adds backfilled samples to a downsampled view, so its source has to keep them. */
 function withoutIgnored(view: Materialization, corrected: readonly MsRange[]): Materialization {
-  if (view.ignored === undefined) return view;
+  if (view.ignored === undefined || view.isDownsampled) return view;
   const bins = corrected.map((range) => binsAround(range, view));
   return { ...view, ignored: withoutAll(view.ignored, bins) };
 }

@@ -9,12 +9,13 @@
  * as stale (fold-views.ts), so its bin is live from before the write until a refresh has read it.
  */
 
-import { overlaps, unionOf, without, withoutAll } from '../base/intervals.ts';
+import { intersectionOf, overlaps, unionOf, without, withoutAll } from '../base/intervals.ts';
 import { PAST_SLACK_MS } from '../base/limits/write.ts';
 import { EARLIEST_MS, floorMs, type MsRange, msRangeOf } from '../base/ms-ranges.ts';
 import { generationsOf, type Tile, WHOLE_PLANE } from '../tiles/api.ts';
 import type { CatalogState } from './catalog-state.ts';
 import type { Retention, TableEntry } from './entries.ts';
+import { retentionHorizonMs } from './retention.ts';
 import type { Materialization } from './view.ts';
 import { binsAround, longestBinMs, type ViewBins } from './view-bins.ts';
 
@@ -80,13 +81,16 @@ export function finalBefore(bins: Materialization): number | undefined {
   return bins.finalBeforeMs > finalityOf([], bins).finalBeforeMs ? bins.finalBeforeMs : undefined;
 }
 
-/** Returns the final bins that ignore later writes, as long as the source has rows of them. */
+/**
+ * Returns the final bins that ignore later writes, as long as the source has rows of them. A
+ * downsampled view has none, because PromQL reads it together with those rows (backfilledBins).
+ */
 export function ignoredBins(
   state: State,
   { materialization }: MaterializedView,
 ): readonly MsRange[] {
-  const { source, ignored = [] } = materialization;
-  if (!state.tables.has(source)) return [];
+  const { source, ignored = [], isDownsampled } = materialization;
+  if (isDownsampled || !state.tables.has(source)) return [];
   return ignored.filter((bins) => sealedSpans(state, source, bins).length > 0);
 }
 
@@ -117,6 +121,25 @@ export function liveBins(
     ...unsealed.map((one) => binsAround(one, materialization)),
   ];
   return withoutAll(all, finalBins(materialization));
+}
+
+/**
+ * Returns the final bins of a downsampled view for which its source may have received samples.
+ * These bins cannot be computed again, so the source keeps such samples for the view's retention.
+ */
+export function backfilledBins(
+  state: State,
+  { materialization: view, retention }: MaterializedView,
+  nowMs: number,
+  known?: KnownHotRows,
+): readonly MsRange[] {
+  const source = state.tables.get(view.source);
+  if (source === undefined || !view.isDownsampled) return [];
+  const unsealed = hotRanges(state, source, known).map((range) => binsAround(range, view));
+  return without(
+    [...(view.ignored ?? []), ...intersectionOf(unsealed, finalBins(view))],
+    binsAround([-Infinity, retentionHorizonMs(retention, nowMs)], view),
+  );
 }
 
 /** Cached by a table's tree of tiles, which is immutable. */
@@ -158,16 +181,22 @@ export function storedRetention(state: Pick<State, 'tables'>, table: TableEntry)
 
 /**
  * Whether rows of these times must not expire yet, because that would make bins final that are not
- * stored, or that an UNDELETE may still change. Views that can be restored count too.
+ * stored, or that an UNDELETE may still change, or because they are a backfill that a downsampled
+ * view lacks. Views that can be restored count too.
  */
 export function isNeededByView(
   state: State,
   table: TableEntry,
   times: MsRange,
+  nowMs: number,
   known?: KnownHotRows,
 ): boolean {
   return allViewsOf(state, table).some((view) => {
-    const unsettled = [...liveBins(state, view, known), ...restorableTimes(state, table)];
+    const unsettled = [
+      ...liveBins(state, view, known),
+      ...backfilledBins(state, view, nowMs, known),
+      ...restorableTimes(state, table),
+    ];
     return overlaps(unsettled, binsAround(times, view.materialization));
   });
 }

@@ -358,8 +358,9 @@ export class DueTiles {
 
   #isHeld(table: TableEntry, tile: Tile, times: MsRange): boolean {
     if (this.#hasOlderMembers) return true;
-    const { catalog, memory } = this.#options;
-    const isHeld = isNeededByView(catalog.state, table, times, knownHotRows(memory, tile));
+    const { catalog, memory, expiry } = this.#options;
+    const known = knownHotRows(memory, tile);
+    const isHeld = isNeededByView(catalog.state, table, times, nowMsOf(expiry.now()), known);
     if (isHeld) this.#held.add(tile.id);
     return isHeld;
   }

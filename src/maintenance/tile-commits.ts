@@ -103,12 +103,10 @@ export class TileCommits {
     if (table === undefined || tile === undefined || this.awaitsUpgrade(table)) return undefined;
     const known = table.dependents && knownHotRows(this.#options.memory, tile);
     const exact = unionOf(times);
-    const horizonMs = retentionHorizonMs(
-      storedRetention(state, table),
-      this.#options.clock.nowMs(),
-    );
+    const nowMs = this.#options.clock.nowMs();
+    const horizonMs = retentionHorizonMs(storedRetention(state, table), nowMs);
     const mustStay = (range: MsRange) =>
-      range[1] > horizonMs + 1 || isNeededByView(state, table, range, known);
+      range[1] > horizonMs + 1 || isNeededByView(state, table, range, nowMs, known);
     if (exact.some(mustStay)) return undefined;
     return { ...record, v: table.dependents ? 2 : 1, expired: unionOf(exact, RECORD_ITEMS_MAX) };
   }

@@ -4,7 +4,7 @@ export { divisibleIn } from './divisible.ts';
 export { EvaluationError } from './errors.ts';
 export { resultLabels } from './evaluate/result-labels.ts';
 export type { GivenSeries, Selection, Windows } from './evaluate/steps.ts';
-export { DOWNSAMPLED_FUNCTIONS } from './functions/downsampled-functions.ts';
+export { downsampledFunction } from './functions/downsampled-functions.ts';
 export { entriesOf, labelsFrom } from './labels.ts';
 export { acceptedValues, MATCHES, type Matcher, valueTest } from './matchers.ts';
 export { parseDuration, parseNumber } from './numbers.ts';

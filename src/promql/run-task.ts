@@ -7,10 +7,13 @@ import { blocksOf, type Scan } from '../operators/api.ts';
 import type { ReadingThread, RunContext } from '../scan/api.ts';
 import { Budget } from './budget.ts';
 import { divisibleIn } from './divisible.ts';
+import { EvaluationError } from './errors.ts';
 import { accumulated } from './evaluate/aggregations.ts';
 import { Annotations } from './evaluate/annotations.ts';
 import { evaluate, resultOf } from './evaluate/evaluate.ts';
 import { Evaluation, type GroupState, type QueryContext } from './evaluate/evaluation.ts';
+import type { Selection } from './evaluate/steps.ts';
+import { downsampledFunction } from './functions/downsampled-functions.ts';
 import { seriesCounts, tsdbStatus } from './results/cardinality.ts';
 import { downsampled } from './results/downsample.ts';
 import { listItems } from './results/listings.ts';
@@ -29,7 +32,7 @@ export async function responseOf(
 ): Promise<readonly Uint8Array[]> {
   const { output, limit = Infinity, warnings } = task;
   const run = runOf(task, thread, reading);
-  if (output.kind === 'remote-read') return [await readResponse(run)];
+  if (output.kind === 'remote-read') return [await readResponse(run, output.acceptsThinned)];
   if (output.kind === 'downsample') return [serialize(await downsampled(run, output.binMs))];
   if (output.kind === 'cardinality')
     return success([Buffer.from(JSON.stringify(await tsdbStatus(run)))], { warnings });
@@ -56,8 +59,34 @@ export async function resultRowsOf(
     const { toMs } = task.selections[0]!;
     return new ResultRows(await seriesCounts(run), { startMs: toMs, endMs: toMs, stepMs: 0 }, rows);
   }
-  const series = await resultOf(output.root, evaluationOf(run, output));
+  const evaluation = evaluationOf(run, output);
+  const series = await resultOf(output.root, evaluation);
+  const { estimated } = evaluation.query.annotations;
+  if (estimated !== undefined) throw estimateError(estimated);
   return new ResultRows(series, output.steps, rows);
+}
+
+/** The rows of SQL cannot say that they are estimates, and may be stored or sent on. */
+function estimateError({ windows, binMs }: Selection): EvaluationError {
+  const { name } = windows!;
+  const { needs } = downsampledFunction(name);
+  const interval = formatInterval(binMs!);
+  const aligned = needs === 'end' ? 'the times and the step' : 'the times, the step and the ranges';
+  const remedy =
+    needs === 'end' || needs === 'edges'
+      ? `Make ${aligned} multiples of ${interval}, as in bin(ago(90d), ${interval}), which is exact ` +
+        'unless an interval has NaN or backfilled samples. Otherwise read'
+      : `${name}() needs them one by one, so read`;
+  return new EvaluationError(
+    `promql() cannot give an exact result, because raw samples have expired. ${remedy} only ` +
+      "times that the table still has, or use Prometheus's HTTP API, which gives an estimate.",
+  );
+}
+
+/** The interval of a view is a whole number of seconds. */
+function formatInterval(ms: number): string {
+  if (ms % 3_600_000 === 0) return `${ms / 3_600_000}h`;
+  return ms % 60_000 === 0 ? `${ms / 60_000}m` : `${ms / 1000}s`;
 }
 
 // @format promql-states

@@ -17,8 +17,8 @@ export class Samples {
   values = new Float64Array(256);
   lanes = [this.times, this.values];
   count = 0;
-  /** Whether values that are not finite have been left out of a bin. */
-  hasOmissions = false;
+  /** The rows of a view that do not agree with the table's (storage/mixed-rows.ts), by their times. */
+  readonly inexactSpans: (readonly [afterMs: number, lastMs: number])[] = [];
   /** A writer that adds no staleness markers may reset this, which spares a search for them. */
   mayHaveAbsent = true;
   /** The positions of the samples that are not later than their predecessors. */
@@ -29,6 +29,7 @@ export class Samples {
     this.count = 0;
     this.mayHaveAbsent = true;
     this.#breaks.length = 0;
+    if (this.inexactSpans.length > 0) this.inexactSpans.length = 0;
     const { length } = this.times;
     if (capacity <= length && lanes === this.lanes.length) return;
     const grown = Math.max(capacity, Math.ceil(1.5 * length));
@@ -47,7 +48,7 @@ export class Samples {
   /** Orders all that has been added. A number takes precedence over a marker of the same time. */
   finish(): void {
     const breaks = this.#breaks;
-    if (breaks.length === 0 && this.lanes.length === 2) return;
+    if (breaks.length === 0) return;
     for (const [at, from] of breaks.entries()) this.#merge(from, breaks[at + 1] ?? this.count);
     const { times, values, count } = this;
     const isNumber = (at: number) => values[at] !== ABSENT && Number.isFinite(values[at]);
@@ -58,9 +59,7 @@ export class Samples {
       while (next < count && (next < at || !isNumber(next))) next++;
       if (next === at) numberMs = times[at];
       if (next === at || next === count) return next === at || times[at] !== numberMs;
-      const isWithinBin = (this.lanes[2]?.[next] ?? 1) > 1;
-      this.hasOmissions ||= isWithinBin && values[at] !== ABSENT;
-      return !isWithinBin && times[at] !== numberMs && times[at] !== times[next];
+      return times[at] !== numberMs && times[at] !== times[next];
     });
   }
 

@@ -25,17 +25,25 @@ export interface Listing {
   readonly possible?: ReadonlyMap<string, readonly string[] | undefined>;
 }
 
+interface RemoteRead {
+  readonly kind: 'remote-read';
+  /** Whether the client accepts the first and last sample of a bin in place of all that expired. */
+  readonly acceptsThinned: boolean;
+}
+
 export interface MetricsRequest {
   readonly table: { readonly database: string; readonly table: string };
   readonly selections: readonly Selection[];
   readonly output:
     | PromqlQuery
     | Listing
-    | { readonly kind: 'remote-read' }
+    | RemoteRead
     | { readonly kind: 'cardinality' }
     | { readonly kind: 'downsample'; readonly binMs: number };
   /** Downsampled views with longer bins are not read. */
   readonly binMsMax?: number;
+  /** Whether downsampled views may be read for speed, although the table has the samples. */
+  readonly mayEstimate?: boolean;
   /** The most series, names or values to return. */
   readonly limit?: number | undefined;
 }

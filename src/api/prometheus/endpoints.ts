@@ -51,7 +51,8 @@ export function prometheusEndpoints(): readonly ProtocolEndpoint[] {
       ...common,
       protocol: 'remote_read',
       path: `${path}/read`,
-      write: (body, head, deps) => readSamples(body, remoteTable(path, head, deps.catalog), deps),
+      write: (body, head, deps) =>
+        readSamples(body, head, remoteTable(path, head, deps.catalog), deps),
     },
   ]);
 }

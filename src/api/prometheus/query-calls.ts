@@ -36,9 +36,6 @@ const BUILD = {
   goVersion: '',
 };
 
-/** Thanos has this parameter too. */
-const RESOLUTION = 'max_source_resolution';
-
 export const API_CALLS: Readonly<Record<string, ApiCall>> = {
   query({ parameters, nowMs }) {
     const timeMs = parameters.timeMs('time', Math.floor(nowMs));
@@ -48,7 +45,7 @@ export const API_CALLS: Readonly<Record<string, ApiCall>> = {
     const [startMs, endMs] = [parameters.timeMs('start'), parameters.timeMs('end')];
     const steps = { startMs, endMs, stepMs: parameters.durationMs('step') };
     checkRange(steps);
-    return query(parameters, steps);
+    return { ...query(parameters, steps), mayEstimate: true };
   },
   series({ parameters }) {
     if (parameters.text('match[]') === '') throw validation('no match[] parameter provided');
@@ -71,9 +68,7 @@ export const API_CALLS: Readonly<Record<string, ApiCall>> = {
 function query(parameters: Parameters, steps: Steps) {
   const lookbackMs = Math.max(0, parameters.durationMs('lookback_delta', 0)) || undefined;
   const request = parameters.read('query', (text) => queryRequest(text, steps, lookbackMs));
-  const isAutomatic = parameters.text(RESOLUTION) === 'auto';
-  const binMsMax = isAutomatic ? Infinity : parameters.durationMs(RESOLUTION, Infinity);
-  return { ...request, binMsMax, limit: parameters.limit() };
+  return { ...request, binMsMax: parameters.binMsMax() ?? Infinity, limit: parameters.limit() };
 }
 
 function listing(parameters: Parameters, output: Listing) {

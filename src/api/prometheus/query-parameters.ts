@@ -14,6 +14,8 @@ const RFC_3339 = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[-+]\d\d:\d\d)$/;
 /** Clients send the first and the last time that Prometheus knows to mean "all time". */
 const REMOTE_YEAR = /^-?\d{9}-\d\d-\d\dT/;
 const TIME_MS_MAX = 2 ** 51;
+/** Thanos has this parameter too. */
+const RESOLUTION = 'max_source_resolution';
 
 export class Parameters {
   readonly #all: URLSearchParams;
@@ -50,6 +52,13 @@ export class Parameters {
   /** Undefined if there is no limit. */
   limit(name = 'limit'): number | undefined {
     return this.read(name, parseLimit, 0) || undefined;
+  }
+
+  /** Returns the longest bin of the views that may be read, if the client has chosen one. */
+  binMsMax(): number | undefined {
+    const text = this.text(RESOLUTION);
+    if (text === '') return undefined;
+    return text === 'auto' ? Infinity : this.durationMs(RESOLUTION);
   }
 
   /** Returns what VictoriaMetrics's parameters add to every selector. */

@@ -1,8 +1,8 @@
 /** Slides a window over the samples of one series. */
 import { type Budget, SERIES_WORK, WORK_PER_TURN } from '../budget.ts';
 import {
-  DOWNSAMPLED_FUNCTIONS,
   type DownsampledFunction,
+  downsampledFunction,
   isSpan,
 } from '../functions/downsampled-functions.ts';
 import type { RangeFunction, Window } from '../functions/range-functions.ts';
@@ -58,14 +58,14 @@ export class SlidingWindow implements Window, StepWindows {
     this.froms = new Int32Array(count);
     this.untils = new Int32Array(count);
     this.#binMs = binMs;
-    this.#downsampled = binMs > 0 ? DOWNSAMPLED_FUNCTIONS.get(windows!.name) : undefined;
+    this.#downsampled = binMs > 0 ? downsampledFunction(windows!.name) : undefined;
   }
 
   /** Prepares the steps from `step` on that need no sample from `untilMs` on. Returns their end. */
   begin(samples: Samples, step: number, untilMs: number): number {
     const { startMs, stepMs } = this.ends;
     if (this.#rollup.input.rangeMs !== undefined) samples.removeAbsent();
-    this.isEstimated ||= samples.hasOmissions;
+    for (const span of samples.inexactSpans) this.isEstimated ||= this.#dependsOn(...span);
     this.times = samples.times;
     this.values = samples.values;
     this.lanes = samples.lanes;
@@ -143,12 +143,24 @@ export class SlidingWindow implements Window, StepWindows {
       const cutsEnd =
         until < this.#samples && isSpan(this, until) && times[until - 1]! < timeOf(this.ends, step);
       if (from === until && !cutsEnd) continue;
-      this.isEstimated ||= cutsEnd || (needs !== 'end' && isSpan(this, from));
-      if (needs === 'all samples')
-        this.isEstimated ||= this.lanes[2]!.subarray(from, until).some((samples) => samples > 1);
+      this.isEstimated ||= cutsEnd || this.#lacksSamples(needs, from, until);
       if (needs === 'end') froms[step] = Math.min(from, until - 1);
       else if (cutsEnd) untils[step] = until + 1;
     }
+  }
+
+  /** Whether a row of the window stands for samples that the function needs one by one. */
+  #lacksSamples(needs: DownsampledFunction['needs'], from: number, until: number): boolean {
+    if (needs === 'all samples') return this.lanes[2]!.subarray(from, until).some((n) => n > 1);
+    return needs !== 'end' && isSpan(this, needs === 'edges' ? from : until - 1);
+  }
+
+  /** Whether the result of any step depends on the samples between these two times. */
+  #dependsOn(afterMs: number, lastMs: number): boolean {
+    const { startMs, stepMs } = this.ends;
+    const step = startMs > afterMs ? 0 : Math.floor((afterMs - startMs) / stepMs) + 1;
+    const rangeMs = this.#downsampled?.needs === 'end' ? 0 : this.rangeMs;
+    return step < this.#count && timeOf(this.ends, step) - rangeMs < lastMs;
   }
 }
 

@@ -2,6 +2,7 @@
 
 import { validation } from '../../base/errors.ts';
 import { PROMQL_SUBQUERY_STEPS_MAX } from '../../base/limits/promql.ts';
+import type { MsRange } from '../../base/ms-ranges.ts';
 import { INSTANT, RAW_RANGE } from '../functions/downsampled-functions.ts';
 import type { Labels } from '../labels.ts';
 import type { Matcher } from '../matchers.ts';
@@ -22,6 +23,8 @@ export interface Selection {
   readonly windows?: Windows;
   /** The longest bin of the downsampled views that it reads, if there are any. */
   readonly binMs?: number | undefined;
+  /** The bins of those views for which the table may have received samples that they lack. */
+  readonly backfilled?: readonly MsRange[] | undefined;
   /** Present if it reads a view or a lookup table. */
   readonly given?: readonly GivenSeries[];
 }

@@ -15,8 +15,6 @@ interface Progress {
 /** The share of its memory up to which a query collects the results of unfinished series. */
 const RESULTS_SHARE = 1 / 2;
 
-export const ESTIMATED = 'some values are estimated from downsampled data';
-
 export async function withSamples(
   node: Selector | Subquery,
   { query, steps }: Evaluation,
@@ -43,7 +41,7 @@ export async function withSamples(
 }
 
 export async function rollUp(rollup: Rollup, evaluation: Evaluation, sink: Sink): Promise<void> {
-  const { budget, annotations } = evaluation.query;
+  const { budget, annotations, selections } = evaluation.query;
   const window = new SlidingWindow(rollup, evaluation);
   const shared = evaluation.filled();
   const begun = new Map<SampledSeries, Progress>();
@@ -87,5 +85,7 @@ export async function rollUp(rollup: Rollup, evaluation: Evaluation, sink: Sink)
     }
   };
   await withSamples(rollup.input, evaluation, { advance, finish });
-  if (window.isEstimated) annotations.add('info', ESTIMATED, rollup.input);
+  const { input } = rollup;
+  if (window.isEstimated && input.kind === 'selector')
+    annotations.addEstimate(selections[input.id]!, input);
 }

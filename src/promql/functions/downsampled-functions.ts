@@ -12,8 +12,13 @@ import { extension } from './window-loops.ts';
 export interface DownsampledFunction {
   /** The field that it reads as the value. */
   readonly field: DownsampledField;
-  /** Which edges of a window must be those of bins for an exact result. */
-  readonly needs: 'end' | 'edges' | 'all samples';
+  /**
+   * What an exact result needs: a window that ends with a bin, one that also begins with a bin, or
+   * samples of the window as they were written.
+   */
+  readonly needs: 'end' | 'edges' | 'last two samples' | 'all samples';
+  /** Present if the rows of a view give no useful estimate, so that such a result gets a warning. */
+  readonly isUnreliable?: true;
   readonly readsResets?: true;
   /** Absent if the function of raw samples applies. */
   readonly compute?: RangeFunction;
@@ -22,12 +27,12 @@ export interface DownsampledFunction {
 const COUNTER = { field: 'value', needs: 'edges', readsResets: true } as const;
 const LAST = { field: 'value', needs: 'end' } as const;
 const THINNED = { field: 'value', needs: 'all samples' } as const;
+const UNRELIABLE = { ...THINNED, isUnreliable: true } as const;
 
 /** The names that stand for an instant selector, and for a range vector that is the result. */
 export const [INSTANT, RAW_RANGE] = ['', '[]'];
 
-/** Other functions read only raw samples. */
-export const DOWNSAMPLED_FUNCTIONS = new Map<string, DownsampledFunction>([
+const DOWNSAMPLED_FUNCTIONS = new Map<string, DownsampledFunction>([
   [INSTANT, LAST],
   [RAW_RANGE, THINNED],
   ['absent_over_time', LAST],
@@ -43,7 +48,8 @@ export const DOWNSAMPLED_FUNCTIONS = new Map<string, DownsampledFunction>([
   ['deriv', THINNED],
   ['first_over_time', { field: 'value', needs: 'edges' }],
   ['increase', { ...COUNTER, compute: (each) => changeOf(each, 1) }],
-  ['irate', { ...COUNTER, needs: 'all samples', compute: lastRate }],
+  ['idelta', { ...UNRELIABLE, needs: 'last two samples' }],
+  ['irate', { ...COUNTER, needs: 'last two samples', compute: lastRate }],
   ['last_over_time', LAST],
   ['max_over_time', { field: 'max', needs: 'edges' }],
   ['min_over_time', { field: 'min', needs: 'edges' }],
@@ -52,6 +58,11 @@ export const DOWNSAMPLED_FUNCTIONS = new Map<string, DownsampledFunction>([
   ['rate', { ...COUNTER, compute: (each) => changeOf(each, each.rangeMs / 1000) }],
   ['sum_over_time', { field: 'sum', needs: 'edges', compute: (each) => total(each, 1) }],
 ]);
+
+/** `name` is that of Windows. Functions such as `changes` and the quantiles need every sample. */
+export function downsampledFunction(name: string): DownsampledFunction {
+  return DOWNSAMPLED_FUNCTIONS.get(name) ?? UNRELIABLE;
+}
 
 /** Whether a row also stands for samples between it and its predecessor. */
 export function isSpan({ lanes }: Window, row: number): boolean {

@@ -4,11 +4,12 @@ import { resultOf } from '../evaluate/evaluate.ts';
 import type { Evaluation, SampledSeries } from '../evaluate/evaluation.ts';
 import { shownLabels } from '../evaluate/series.ts';
 import { timeOf } from '../evaluate/steps.ts';
-import { ESTIMATED, withSamples } from '../evaluate/windows.ts';
+import { withSamples } from '../evaluate/windows.ts';
 import { compareLabels, type Labels, labelsJson } from '../labels.ts';
 import { plainNumber, sampleText } from '../numbers.ts';
 import type { Expression, Selector, Subquery } from '../parse/ast.ts';
 import { ABSENT, Samples } from '../samples.ts';
+import { clipRows } from '../storage/mixed-rows.ts';
 
 export const TRUNCATED = 'results truncated due to limit';
 
@@ -84,11 +85,8 @@ function addSamples(root: Selector | Subquery, evaluation: Evaluation, list: Res
     for (const series of all.toSorted((a, b) => compareLabels(a.labels, b.labels))) {
       series.read(samples);
       samples.removeAbsent();
-      if (selection?.binMs) {
-        const { fromMs, toMs } = selection;
-        samples.keep(0, (at) => fromMs <= samples.times[at]! && samples.times[at]! <= toMs);
-        annotations.add('info', ESTIMATED, root);
-      }
+      if (selection && !selection.given && clipRows(samples, selection))
+        annotations.addEstimate(selection, root);
       const { times, values, count } = samples;
       const point = (_: unknown, at: number) =>
         `[${times[at]! / 1000},"${sampleText(values[at]!)}"]`;

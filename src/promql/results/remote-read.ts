@@ -13,6 +13,7 @@ import { EvaluationError } from '../errors.ts';
 import type { SampledSeries } from '../evaluate/evaluation.ts';
 import { compareLabels, entriesOf, type Labels } from '../labels.ts';
 import { ABSENT, Samples } from '../samples.ts';
+import { clipRows } from '../storage/mixed-rows.ts';
 import type { TaskRun } from '../storage/scanned-series.ts';
 import { readSeries } from '../storage/series-reader.ts';
 
@@ -22,19 +23,25 @@ export const STALENESS_MARKER = 0x7ff0_0000_0000_0002n;
 const TOO_MANY =
   `The request asks for more than ${REMOTE_READ_SAMPLES_MAX} samples. ` +
   'Ask for a shorter time or fewer series.';
+const THINNED =
+  'Some of the requested samples have expired, and a downsampled view has only the first and the ' +
+  'last of each interval. Add max_source_resolution=auto to the URL to read those, or ' +
+  'max_source_resolution=0 to read only raw samples.';
 const [SAMPLE_TAG, VALUE_TAG, TIME_TAG] = [0x12, 0x09, 0x10];
 const SAMPLE_BYTES_MAX = 22;
 
-export async function readResponse(run: TaskRun): Promise<Uint8Array> {
+export async function readResponse(run: TaskRun, acceptsThinned: boolean): Promise<Uint8Array> {
   const writer = () => new ProtobufWriter();
   const [response, result, series] = [writer(), writer(), writer()];
   const samples = new Samples();
   let total = 0;
-  for (const selection of run.task.selections.keys()) {
+  for (const [id, selection] of run.task.selections.entries()) {
     result.clear();
     const finish = async (all: readonly SampledSeries[]) => {
       for (const found of all.toSorted((a, b) => compareLabels(a.labels, b.labels))) {
         found.read(samples);
+        if (clipRows(samples, selection) && !acceptsThinned) throw new EvaluationError(THINNED);
+        if (samples.count === 0) continue;
         total += samples.count;
         if (total > REMOTE_READ_SAMPLES_MAX) throw new EvaluationError(TOO_MANY);
         series.clear();
@@ -44,7 +51,7 @@ export async function readResponse(run: TaskRun): Promise<Uint8Array> {
         if (run.budget.spend(SERIES_WORK + samples.count)) await run.budget.pause();
       }
     };
-    await readSeries(run, selection, { finish });
+    await readSeries(run, id, { finish });
     response.bytes(1, result.written);
   }
   return snappyCompress(response.written);

@@ -11,6 +11,7 @@ import {
 } from '../../scan/api.ts';
 import { ABSENT, NEXT_TO_ABSENT, type Samples } from '../samples.ts';
 import { copyTimes, msAt } from './milliseconds.ts';
+import { UNMERGED } from './mixed-rows.ts';
 import { isStaleColumn, storedColumnsOf, type ValueColumn } from './table-metrics.ts';
 
 export interface Piece {
@@ -58,7 +59,7 @@ function addRows(
     values.fill(ABSENT, count, count + rows);
     samples.mayHaveAbsent = true;
   }
-  if (column.companions === undefined) lanes[2]?.fill(1, count, count + rows);
+  if (column.companions === undefined) lanes[2]?.fill(UNMERGED, count, count + rows);
   samples.count += rows;
   if (isValid) samples.keep(count, (at) => isValid(at - count));
   const end = samples.count;

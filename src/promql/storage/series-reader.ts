@@ -17,10 +17,12 @@ import { openTile } from '../../scan/api.ts';
 import { SAMPLE_BYTES, SERIES_BYTES } from '../budget.ts';
 import { EvaluationError } from '../errors.ts';
 import type { Need, SampledSeries, SeriesUser } from '../evaluate/evaluation.ts';
+import type { Selection } from '../evaluate/steps.ts';
 import type { Labels } from '../labels.ts';
 import { LabelsMap } from '../labels-map.ts';
 import { Samples } from '../samples.ts';
 import { givenSeries } from './given-series.ts';
+import { mergeRows } from './mixed-rows.ts';
 import { CopiedPiece, PIECE_BYTES, type Piece, readPieces } from './pieces.ts';
 import { type ObjectEntry, ScannedSeries, type TaskRun, timesOf } from './scanned-series.ts';
 
@@ -32,6 +34,7 @@ class StoredSeries implements SampledSeries {
   readonly labels: Labels;
   readonly dropsName = false;
   readonly lanes: number;
+  readonly selection: Selection;
   pieces: Piece[] = [];
   /** The first times of the parts that are known to have it, and have not been read. */
   readonly awaited: number[] = [];
@@ -39,13 +42,15 @@ class StoredSeries implements SampledSeries {
   /** Whether it has been passed on in part. */
   isBegun = false;
 
-  constructor(labels: Labels, lanes: number) {
+  constructor(labels: Labels, lanes: number, selection: Selection) {
     this.labels = labels;
     this.lanes = lanes;
+    this.selection = selection;
   }
 
   read(samples: Samples): void {
     readPieces(this.pieces, samples, this.lanes);
+    mergeRows(samples, this.selection, Infinity);
   }
 }
 
@@ -72,6 +77,7 @@ export async function readSeries(run: TaskRun, selection: number, user: SeriesUs
 
 class SeriesReader {
   readonly #run: TaskRun;
+  readonly #selection: Selection;
   readonly #user: SeriesUser;
   readonly #scans: readonly ScannedSeries[];
   readonly #lanes: number;
@@ -89,6 +95,7 @@ class SeriesReader {
       ({ columns }) => columns[0]?.companions?.length ?? 0,
     );
     this.#run = run;
+    this.#selection = run.task.selections[selection]!;
     this.#user = user;
     this.#lanes = 2 + Math.max(0, ...companions);
     this.#scans = ScannedSeries.allOf(run, selection);
@@ -176,6 +183,7 @@ class SeriesReader {
     const samples = this.#samplesOf(pieces);
     if (samples.count === 0) return;
     if (advance !== undefined) {
+      mergeRows(samples, this.#selection, untilMs);
       series.need = await advance(series, samples, untilMs);
       series.isBegun = untilMs < Infinity;
     }
@@ -233,7 +241,7 @@ class SeriesReader {
       if (this.#series.values.length === PROMQL_SERIES_MAX)
         throw new EvaluationError(`a selector matches more than ${PROMQL_SERIES_MAX} series`);
       this.#hold(bytesOf(labels));
-      return new StoredSeries(labels, this.#lanes);
+      return new StoredSeries(labels, this.#lanes, this.#selection);
     });
   }
 

@@ -7,11 +7,13 @@
 import { floorDiv } from '../../base/arithmetic.ts';
 import type { DownsampledField } from '../../base/downsampling.ts';
 import { validation } from '../../base/errors.ts';
+import { intersectionOf } from '../../base/intervals.ts';
 import { PROMQL_SELECTORS_MAX } from '../../base/limits/promql.ts';
 import { NAME_LABEL } from '../../base/metric-names.ts';
 import { floorMs, type MsRange } from '../../base/ms-ranges.ts';
 import {
   downsampledViews,
+  type MaterializedView,
   retentionHorizonMs,
   type TableEntry,
   TableSchema,
@@ -21,7 +23,7 @@ import {
   acceptedValues,
   cardinalityRequest,
   checkRange,
-  DOWNSAMPLED_FUNCTIONS,
+  downsampledFunction,
   fieldsColumn,
   isPlainLabel,
   type MetricMapping,
@@ -44,7 +46,7 @@ import type { QueryPlan } from '../plan/plan-query.ts';
 import { columnName, type ScanPlan } from '../plan/scan-plan.ts';
 import type { CatalogLookup } from '../resolve/catalog-lookup.ts';
 import { type MetricTable, metricTables } from '../resolve/metric-tables.ts';
-import { type Resolution, resolutionsOf } from '../resolve/resolutions.ts';
+import { resolutionsOf } from '../resolve/resolutions.ts';
 import { ListingPlan } from './plan-listing.ts';
 
 export interface SeriesScanPlan {
@@ -85,8 +87,7 @@ export function planPromqlCalls(
     const steps = stepsOf(call, context);
     const request =
       call.text === undefined ? cardinalityRequest(steps.endMs) : queryRequest(call.text, steps);
-    // The rows of SQL could not say that they are estimates.
-    const planned = planner.plan({ table, ...request }, false);
+    const planned = planner.plan({ table, ...request });
     return { ...planned, rows: { scanId, labels, names: columns.map(({ id }) => columnName(id)) } };
   });
 }
@@ -111,6 +112,10 @@ interface Part extends MetricTable {
   readonly binMs?: number;
 }
 
+type Parts = Pick<Selection, 'backfilled'> & { readonly parts: readonly Part[] };
+
+const NO_PARTS: Parts = { parts: [] };
+
 export class MetricsPlanner {
   readonly #lookup: CatalogLookup;
   readonly #nowMs: number;
@@ -123,7 +128,7 @@ export class MetricsPlanner {
     this.#lastScan = lastScan;
   }
 
-  plan(request: MetricsRequest, mayEstimate = true): PlannedMetrics {
+  plan(request: MetricsRequest): PlannedMetrics {
     const { output } = request;
     this.#selectors += request.selections.length;
     if (this.#selectors > PROMQL_SELECTORS_MAX)
@@ -135,11 +140,11 @@ export class MetricsPlanner {
     const selections = request.selections.map((written) => {
       const { table, matchers } = tableOfSelector(written.matchers, request.table);
       const selection = { ...written, matchers };
-      const parts = written.given
-        ? []
-        : this.#partsOf({ ...request, table }, selection, mayEstimate, warnings);
+      const { parts, backfilled } = written.given
+        ? NO_PARTS
+        : this.#partsOf({ ...request, table }, selection, warnings);
       const own = parts.flatMap((part) => {
-        const selected = measuresOf(part, selection);
+        const selected = measuresOf(part, selection, !needsKeysOnly);
         const measures = listing?.unlisted(part.metrics, selected, selection) ?? selected;
         return measures.length === 0
           ? []
@@ -147,7 +152,8 @@ export class MetricsPlanner {
       });
       if (output.kind === 'query' && own.length === 0) checkTargetInfo(parts, selection);
       scans.push(own.map(({ scan }) => scan));
-      return { ...selection, binMs: Math.max(0, ...own.map(({ part }) => part.binMs ?? 0)) };
+      const binMs = Math.max(0, ...own.map(({ part }) => part.binMs ?? 0));
+      return { ...selection, binMs, backfilled };
     });
     return {
       ...request,
@@ -159,17 +165,16 @@ export class MetricsPlanner {
   }
 
   #partsOf(
-    { table: name, output, binMsMax = Infinity }: MetricsRequest,
+    { table: name, output, binMsMax = Infinity, mayEstimate = false }: MetricsRequest,
     selection: Selection,
-    mayEstimate: boolean,
     warnings: Set<string>,
-  ): readonly Part[] {
-    const { fromMs, toMs, windows } = selection;
+  ): Parts {
+    const { fromMs, toMs } = selection;
     const tables = metricTables(this.#lookup, name, output.kind !== 'remote-read');
     const entry = this.#lookup.entry(name);
     if (entry === undefined) {
       warnings.add(`The table ${name.database}.${name.table} does not exist.`);
-      return [];
+      return NO_PARTS;
     }
     const own: Part = { ...tables.at(-1)!, times: [fromMs, toMs + 1] };
     // Markers may be kept for longer than the samples that are read.
@@ -178,23 +183,34 @@ export class MetricsPlanner {
       const times = [Math.max(fromMs, Math.min(...keptMs)), toMs + 1] as const;
       return times[0] > toMs ? [] : tables.slice(0, -1).map((table) => ({ ...table, times }));
     };
-    const raw = [...markersFor([entry]), own];
-    if (entry.dependents === undefined || output.kind === 'remote-read') return raw;
-    if (output.kind === 'downsample') return [partOf(own, { ...own, includesExpired: true })];
-    const all = resolutionsOf(this.#lookup, entry, selection, {
-      nowMs: this.#nowMs,
-      binMsMax,
-      mayEstimate,
-    });
-    if (windows === undefined || DOWNSAMPLED_FUNCTIONS.has(windows.name)) {
-      const views = downsampledViews(this.#lookup.state, entry, binMsMax);
-      return [...markersFor([entry, ...views]), ...all.map((each) => partOf(own, each))];
-    }
-    if (all.some(({ view }) => view))
+    const { state } = this.#lookup;
+    if (downsampledViews(state, entry).length === 0)
+      return { parts: [...markersFor([entry]), own] };
+    const withExpired = (times: MsRange): Part => {
+      return { ...own, name: { ...own.name, includesExpired: true }, times };
+    };
+    if (output.kind === 'downsample') return { parts: [withExpired(own.times)] };
+    const options = { nowMs: this.#nowMs, binMsMax, mayEstimate };
+    const { raw, stored, backfilled, excluded } = resolutionsOf(
+      this.#lookup,
+      entry,
+      selection,
+      options,
+    );
+    if (excluded !== undefined)
       warnings.add(
-        `${windows.name}() needs raw samples, and those of the earliest times have expired.`,
+        'Raw samples of these times have expired, and max_source_resolution excludes the ' +
+          `downsampled view ${excluded.database}.${excluded.name}.`,
       );
-    return raw;
+    if (output.kind === 'remote-read' && stored.length > 0) checkStoredNames(own, selection);
+    // A listing does not merge samples with rows, and so needs none beyond its own times.
+    const isMerged = output.kind === 'query' || output.kind === 'remote-read';
+    const parts = [
+      ...markersFor([entry, ...downsampledViews(state, entry, binMsMax)]),
+      ...stored.map(({ view, times }) => partOf(view, times)),
+      ...(isMerged ? raw : intersectionOf(raw, [own.times])).map(withExpired),
+    ];
+    return { parts, backfilled };
   }
 
   #scan(
@@ -245,13 +261,7 @@ export class MetricsPlanner {
   }
 }
 
-function partOf(table: Part, { times, view, includesExpired }: Resolution): Part {
-  if (view === undefined)
-    return {
-      ...table,
-      name: { ...table.name, ...(includesExpired && { includesExpired }) },
-      times,
-    };
+function partOf(view: MaterializedView, times: MsRange): Part {
   const metrics = TableMetrics.of(view.schema, TableSchema.empty);
   return {
     name: { database: view.database, table: view.name },
@@ -264,12 +274,15 @@ function partOf(table: Part, { times, view, includesExpired }: Resolution): Part
 function measuresOf(
   { metrics, binMs }: Part,
   { matchers, windows }: Selection,
+  readsSamples: boolean,
 ): readonly StoredMeasure[] {
   const measures = metrics.select(matchers);
   if (binMs === undefined || measures[0] === undefined) return measures;
-  const used = windows && DOWNSAMPLED_FUNCTIONS.get(windows.name);
-  const fields: DownsampledField[] = used ? [used.field, 'samples'] : ['value'];
-  const columns = [fieldsColumn(measures[0], used?.readsResets ? [...fields, 'resets'] : fields)];
+  const used = windows && downsampledFunction(windows.name);
+  const fields: DownsampledField[] = [used?.field ?? 'value'];
+  if (readsSamples) fields.push('samples');
+  if (used?.readsResets) fields.push('resets');
+  const columns = [fieldsColumn(measures[0], fields)];
   return measures.map((measure) => ({ ...measure, columns }));
 }
 
@@ -286,6 +299,16 @@ function checkTargetInfo(tables: readonly MetricTable[], { matchers }: Selection
   throw validation(
     'There is no target_info: the attributes of an OpenTelemetry resource are labels of each ' +
       'of its series. Use them directly, without a join.',
+  );
+}
+
+/** Remote read returns the stored names of OpenTelemetry metrics, which a view does not have. */
+function checkStoredNames({ metrics }: MetricTable, { matchers }: Selection): void {
+  if (!metrics.select(matchers).some(({ otlp }) => otlp)) return;
+  throw validation(
+    'Samples of the requested times have expired, and a downsampled view has OpenTelemetry ' +
+      "metrics only under the names of PromQL. Query them with Prometheus's HTTP API, or add " +
+      'max_source_resolution=0 to the URL to read only raw samples.',
   );
 }
 

@@ -1,87 +1,143 @@
 /**
- * Divides the time of a selection between a table and its downsampled views. Each time goes to the
- * first of these that has it:
+ * Decides which times of a selection are read from a table, and which from its downsampled views.
+ * A view is read only where the table may have lost samples, or if the query allows an estimate:
  *
- *     the views that suit the windows, coarsest first ─► the table ─► other views, finest first
+ *     views that suit an estimate, coarsest first ─► the table ─► other views, finest first
  *
- * The live bins of a view are read from the table as they are.
+ * The live bins of a view are read from the table as they are. A final bin is read from both,
+ * because the table may still have samples of it, or may have received new ones. The reader then
+ * merges the two for each series (promql/storage/mixed-rows.ts).
  */
-import { intersectionOf, withoutAll } from '../../base/intervals.ts';
+import { intersectionOf, unionOf, withoutAll } from '../../base/intervals.ts';
 import type { MsRange } from '../../base/ms-ranges.ts';
 import {
+  backfilledBins,
   binsAround,
   downsampledViews,
+  finalBins,
   type MaterializedView,
   retentionHorizonMs,
   sealedSpans,
   type TableEntry,
 } from '../../catalog/api.ts';
-import { DOWNSAMPLED_FUNCTIONS, type Selection, type Windows } from '../../promql/api.ts';
+import { downsampledFunction, type Selection, type Windows } from '../../promql/api.ts';
 import type { CatalogLookup } from './catalog-lookup.ts';
 
-export interface Resolution {
+export interface Resolutions {
+  /** The times to read from the table, including samples that are past its retention. */
+  readonly raw: readonly MsRange[];
+  /** The bins to read from views. They do not overlap each other. */
+  readonly stored: readonly ViewTimes[];
+  /** The final bins for which the table may have received samples. */
+  readonly backfilled: readonly MsRange[];
+  /** A view that has expired samples of the selection, but whose bins are too long to be read. */
+  readonly excluded: MaterializedView | undefined;
+}
+
+interface ViewTimes {
+  readonly view: MaterializedView;
   readonly times: MsRange;
-  /** Absent for the samples of the table. */
-  readonly view?: MaterializedView;
-  readonly includesExpired?: true;
 }
 
 export interface ResolutionOptions {
   readonly nowMs: number;
   readonly binMsMax: number;
-  /** Whether a view may give an estimate although the table has the samples. */
+  /** Whether a view may be read although the table has the samples. */
   readonly mayEstimate: boolean;
 }
 
 /** A window that cuts bins is estimated well enough if it is this many times as long. */
 const WINDOW_BINS_MIN = 5;
 
+/** The table must have a downsampled view. */
 export function resolutionsOf(
   { state, views: expansions }: CatalogLookup,
   table: TableEntry,
   { fromMs, toMs, windows }: Selection,
   { nowMs, binMsMax, mayEstimate }: ResolutionOptions,
-): readonly Resolution[] {
+): Resolutions {
   const wanted: MsRange = [fromMs, toMs + 1];
-  const views = downsampledViews(state, table, binMsMax);
-  if (views.length === 0) return [{ times: wanted }];
-  // The bins of all views nest, so borders between the longest ones cut no others.
-  const widened = (range: MsRange) => binsAround(range, views.at(-1)!.materialization);
-  let left: readonly MsRange[] = [widened(wanted)];
-  const take = ({ retention, expired = [] }: TableEntry): readonly MsRange[] => {
-    const gone = [[-Infinity, retentionHorizonMs(retention, nowMs)] as const, ...expired];
-    const own = withoutAll(left, gone.map(widened));
-    left = withoutAll(left, own);
-    return own;
-  };
-  const ofView = (view: MaterializedView): readonly Resolution[] => {
-    const own = intersectionOf(take(view), [binsAround(wanted, view.materialization)]);
-    const live = own.length === 0 ? [] : intersectionOf(own, expansions.planned(view).live);
-    const stored = withoutAll(own, live).filter(
-      (times) => sealedSpans(state, view.id, times).length > 0,
-    );
-    return [
-      ...stored.map((times) => ({ times, view })),
-      ...intersectionOf(live, [wanted]).map((times) => ({ times, includesExpired: true as const })),
-    ];
-  };
+  const retained: MsRange = [retentionHorizonMs(table.retention, nowMs), Infinity];
+  const all = downsampledViews(state, table);
+  const views = all.filter(({ materialization }) => materialization.binMs <= binMsMax);
   const suited = views.filter(
-    ({ materialization }) => windows && suits(windows, materialization.binMs, mayEstimate),
+    ({ materialization }) => mayEstimate && windows && suits(windows, materialization.binMs),
   );
-  const preferred = suited.toReversed().flatMap(ofView);
-  const raw = take(table);
-  const older = views.flatMap(ofView);
-  return [
-    ...preferred,
-    ...older,
-    ...intersectionOf([...raw, ...left], [wanted]).map((times) => ({ times })),
-  ];
+  const lost = table.expired ?? all.flatMap(({ materialization }) => finalBins(materialization));
+  const gone = withoutAll([wanted], withoutAll([retained], lost));
+  const hasRows = ({ view, times }: ViewTimes) => sealedSpans(state, view.id, times).length > 0;
+  const backfilled = unionOf(views.flatMap((view) => backfilledBins(state, view, nowMs)));
+  const raw = [...backfilled];
+  const assigned: ViewTimes[] = [];
+  for (const { view, own } of divided(wanted, gone, { views, suited }, nowMs)) {
+    const { materialization } = view;
+    // The table keeps a bin whole until all of it is past the retention.
+    const kept = intersectionOf(own, [binsAround(retained, materialization)]);
+    const complete = withoutAll(kept, finalBins(materialization));
+    const live = intersectionOf(own, expansions.planned(view).live);
+    const onlyRaw = suited.includes(view) ? live : [...live, ...complete];
+    raw.push(...onlyRaw, ...withoutAll(kept, complete));
+    assigned.push(...withoutAll(own, onlyRaw).map((times) => ({ view, times })));
+  }
+  raw.push(...withoutAll([retained], assigned.map(timesOf)));
+  const stored = assigned.filter(hasRows);
+  const missed = withoutAll(gone, [...raw, ...assigned.map(timesOf)]);
+  const hasMissed = (view: MaterializedView) =>
+    withoutAll(missed, absentFrom(view, nowMs)).some(
+      (times) => hasRows({ view, times }) || sealedSpans(state, table.id, times).length > 0,
+    );
+  return {
+    // Samples can take the place of a bin's rows only if all of them are read.
+    raw: intersectionOf(raw, [wanted, ...stored.map(timesOf)]),
+    stored,
+    backfilled: intersectionOf(backfilled, stored.map(timesOf)),
+    excluded: all.find((view) => !views.includes(view) && hasMissed(view)),
+  };
 }
 
-function suits({ name, ends, rangeMs }: Windows, binMs: number, mayEstimate: boolean): boolean {
-  const { needs = 'all samples' } = DOWNSAMPLED_FUNCTIONS.get(name) ?? {};
-  if (needs === 'all samples') return false;
+function timesOf({ times }: ViewTimes): MsRange {
+  return times;
+}
+
+/** Gives the wanted times to the suited views, and those that are gone from the table to any. */
+function divided(
+  wanted: MsRange,
+  gone: readonly MsRange[],
+  { views, suited }: Record<'views' | 'suited', readonly MaterializedView[]>,
+  nowMs: number,
+): readonly { readonly view: MaterializedView; readonly own: readonly MsRange[] }[] {
+  const coarsest = views.at(-1)?.materialization;
+  if (coarsest === undefined) return [];
+  let left: readonly MsRange[] = [binsAround(wanted, coarsest)];
+  const take = (view: MaterializedView, borders = coarsest) => {
+    const absent = absentFrom(view, nowMs).map((times) => binsAround(times, borders));
+    const own = withoutAll(left, absent);
+    left = withoutAll(left, own);
+    return { view, own: intersectionOf(own, [binsAround(wanted, view.materialization)]) };
+  };
+  const preferred = suited.toReversed().map((view) => take(view));
+  left = intersectionOf(
+    left,
+    gone.map((times) => binsAround(times, coarsest)),
+  );
+  // The bins of all views nest. The time is first divided into the longest ones, so that a coarse
+  // view can continue where a fine one ends, and what no view has whole is then divided further.
+  const others = views
+    .map(({ materialization }, at) => ({ materialization, finer: views.slice(0, at + 1) }))
+    .toReversed()
+    .flatMap(({ materialization, finer }) => finer.map((view) => take(view, materialization)));
+  return [...preferred, ...others].filter(({ own }) => own.length > 0);
+}
+
+/** Returns the times that a view has never stored, or no longer shows. */
+function absentFrom({ retention, expired = [] }: TableEntry, nowMs: number): readonly MsRange[] {
+  return [[-Infinity, retentionHorizonMs(retention, nowMs)], ...expired];
+}
+
+function suits({ name, ends, rangeMs }: Windows, binMs: number): boolean {
+  const { needs } = downsampledFunction(name);
+  if (needs !== 'end' && needs !== 'edges') return false;
   const edges = [ends.startMs, ends.stepMs, needs === 'end' ? 0 : rangeMs];
   if (edges.every((ms) => ms % binMs === 0)) return true;
-  return mayEstimate && ends.stepMs >= binMs && rangeMs >= WINDOW_BINS_MIN * binMs;
+  return ends.stepMs >= binMs && rangeMs >= WINDOW_BINS_MIN * binMs;
 }

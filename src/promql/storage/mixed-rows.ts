@@ -1,0 +1,93 @@
+/**
+ * Merges the rows that a downsampled view has of one series (base/downsampling.ts) with the raw
+ * samples and markers of the same bins. A table has such samples if only a part of a bin has
+ * expired, or if history has been written again after it had expired.
+ *
+ * A raw sample replaces a row of the same time that stands only for itself. The last row of a bin
+ * is a span, which also stands for samples whose times are unknown:
+ *
+ *     raw samples within the span                       what is kept
+ *     its last one, and at least as many as it has      the raw samples
+ *     its last one and fewer others, never backfilled   the span, which includes them
+ *     any others                                        both, and the span is inexact
+ *
+ * A view leaves out NaN and infinities, so a span with such a marker within it is inexact too.
+ */
+import { overlaps } from '../../base/intervals.ts';
+import type { Selection } from '../evaluate/steps.ts';
+import { ABSENT, type Samples } from '../samples.ts';
+
+/** In the lane `samples`, this marks a raw sample or a marker until its bin has been merged. */
+export const UNMERGED = 0;
+const DROPPED = -1;
+
+/**
+ * Merges the bins that end before `untilMs`, up to which the series has been read completely.
+ * Later rows stay as they are, and must be passed again.
+ */
+export function mergeRows(samples: Samples, selection: Selection, untilMs: number): void {
+  const { times, lanes } = samples;
+  const { binMs, backfilled = [] } = selection;
+  const counts = lanes[2];
+  if (counts === undefined || !binMs) return;
+  const end = samples.after(Math.floor((untilMs - 1) / binMs) * binMs);
+  if (!counts.subarray(0, end).includes(UNMERGED)) return;
+  const isRawAt = (row: number, ms: number) =>
+    row < end && times[row] === ms && counts[row] === UNMERGED;
+  let previousMs = -Infinity;
+  for (let row = 0; row < end; row++) {
+    if (counts[row]! <= UNMERGED) continue;
+    const ms = times[row]!;
+    // The first row of the bin is missing if no further window needs it.
+    const afterMs = Math.max(previousMs, Math.floor((ms - 1) / binMs) * binMs);
+    if (counts[row]! > 1) mergeSpan(samples, row, afterMs, overlaps(backfilled, [ms, ms + 1]));
+    else if (isRawAt(row - 1, ms) || isRawAt(row + 1, ms)) counts[row] = DROPPED;
+    previousMs = ms;
+  }
+  for (let row = 0; row < end; row++) if (counts[row] === UNMERGED) counts[row] = 1;
+  const first = counts.subarray(0, end).indexOf(DROPPED);
+  if (first >= 0) samples.keep(first, (row) => counts[row] !== DROPPED);
+}
+
+function mergeSpan(samples: Samples, span: number, afterMs: number, isBackfilled: boolean): void {
+  const { times, values, lanes, count } = samples;
+  const counts = lanes[2]!;
+  const lastMs = times[span]!;
+  let [from, until] = [span, span + 1];
+  while (from > 0 && times[from - 1]! > afterMs) from--;
+  while (until < count && times[until] === lastMs) until++;
+  if (until - from === 1) return;
+  const isNumber = (row: number) => values[row] !== ABSENT && Number.isFinite(values[row]);
+  let [numbers, hasLast, hasNonFinite] = [0, false, false];
+  for (let row = from; row < until; row++) {
+    if (row === span || values[row] === ABSENT) continue;
+    if (isNumber(row)) numbers++;
+    else hasNonFinite = true;
+    hasLast ||= times[row] === lastMs;
+  }
+  if (hasLast && numbers >= counts[span]!) {
+    counts[span] = DROPPED;
+    return;
+  }
+  const keepsBoth = numbers > 0 && (isBackfilled || !hasLast);
+  if (keepsBoth || hasNonFinite) samples.inexactSpans.push([afterMs, lastMs]);
+  for (let row = from; row < until; row++) {
+    const isKept = row === span || (keepsBoth && isNumber(row) && times[row] !== lastMs);
+    if (!isKept) counts[row] = DROPPED;
+  }
+}
+
+/**
+ * Removes the rows outside the times of the selection, which are read with the bins at its ends.
+ * Returns whether the rest lacks samples of those times, because a span stands for them.
+ */
+export function clipRows(samples: Samples, { fromMs, toMs }: Selection): boolean {
+  const { times, lanes, count, inexactSpans } = samples;
+  const isWanted = (afterMs: number, lastMs: number) => afterMs < toMs && fromMs < lastMs;
+  const lacksSamples =
+    inexactSpans.some((span) => isWanted(...span)) ||
+    lanes[2]?.subarray(0, count).some((n, row) => n > 1 && isWanted(times[row - 1]!, times[row]!));
+  if (times[0]! < fromMs || times[count - 1]! > toMs)
+    samples.keep(0, (row) => fromMs <= times[row]! && times[row]! <= toMs);
+  return lacksSamples === true;
+}
