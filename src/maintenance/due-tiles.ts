@@ -61,6 +61,9 @@ export interface DueTilesOptions {
 /** Tiles that are examined at once, so that a start or a failover does not stall the event loop. */
 const EXAMINED_AT_ONCE_MAX = 200;
 
+/** A backfill stays until a downsampled view's retention has passed it, which causes no event. */
+const HELD_RECHECK_MS = 86_400_000;
+
 export class DueTiles {
   readonly #options: DueTilesOptions;
   readonly #stats: GenerationStats;
@@ -317,6 +320,7 @@ export class DueTiles {
     );
     this.#byElapsed.set(id, this.#options.clock.elapsedMs() + waitMs);
     this.#byTrusted.set(id, dueMsOf(deletion));
+    if (this.#held.has(id)) this.#byTrusted.lower(id, nowMsOf(facts.expiryNow) + HELD_RECHECK_MS);
     if (active !== undefined) this.#byElapsed.lower(id, this.#stats.extentRefreshMs(active));
   }
 

@@ -11,6 +11,7 @@
  */
 import { assertDefined } from '../base/assert.ts';
 import type { Nanos, TableId, TileId } from '../base/brand.ts';
+import { overlaps } from '../base/intervals.ts';
 import {
   EXPIRED_TILES_WAITING_MAX,
   MANIFEST_CHARS_MAX,
@@ -21,6 +22,8 @@ import {
 import { SerialQueue } from '../base/serial-queue.ts';
 import type { Steps } from '../base/steps.ts';
 import {
+  allViewsOf,
+  backfilledBins,
   type Catalog,
   type CatalogChange,
   type CatalogState,
@@ -31,6 +34,7 @@ import {
   retentionHorizon,
   storedRetention,
   type TableEntry,
+  timesOf,
 } from '../catalog/api.ts';
 import { BackgroundTask } from '../host/background-task.ts';
 import { type Clock, nowNanos } from '../host/clock.ts';
@@ -288,15 +292,20 @@ export class TileOffloader {
 
   /** Returns the manifests that have expired tiles, and the number of resident tiles that have. */
   *#expired(): Steps<{ readonly due: readonly Manifest[]; readonly waiting: number }> {
-    const { tiles, tables } = this.#options.catalog.state;
+    const { state } = this.#options.catalog;
+    const { tiles, tables } = state;
+    const nowMs = this.#options.clock.nowMs();
     const due: Manifest[] = [];
     let [waiting, count] = [0, 0];
     for (const table of tables.values()) {
       if (++count % TABLES_PER_STEP === 0) yield;
       const timeHi = this.#horizonOf(table);
       const old = tiles.entries(table.id, { timeHi });
-      for (const { rectangle, objects } of old.tiles) {
-        if (rectangle.timeHi <= timeHi && objects.length > 0) waiting += 1;
+      // These tiles may stay for years, and must not hold up the expiry of others.
+      const kept = allViewsOf(state, table).flatMap((view) => backfilledBins(state, view, nowMs));
+      for (const tile of old.tiles) {
+        const isExpired = tile.rectangle.timeHi <= timeHi && tile.objects.length > 0;
+        if (isExpired && !overlaps(kept, timesOf(tile))) waiting += 1;
       }
       for (const manifest of old.manifests) {
         const firstEnd = manifest.totals.times?.firstEnd ?? manifest.rectangle.timeHi;
