@@ -132,8 +132,9 @@ export function promqlOf(
 
 function promqlStatement({ database, table, every }: Built, promql: string): string {
   const [from, to] = ['from_milliseconds($__timeFrom)', 'from_milliseconds($__timeTo)'];
-  const times =
-    every === 'all' ? to : `${from}, ${to}, ${every === 'auto' ? '$__interval_ms' : every}`;
+  const step = every === 'auto' ? '$__interval_ms' : every;
+  // Where raw samples have expired, only windows of whole bins have an exact result.
+  const times = every === 'all' ? to : `bin(${from}, ${step}), ${to}, ${step}`;
   const name = `${quotedName(database)}.${quotedName(table)}`;
   return `SELECT * FROM promql(${name},\n  ${textOf(promql)},\n  ${times})\nORDER BY time`;
 }
