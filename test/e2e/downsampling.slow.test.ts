@@ -74,7 +74,15 @@ beforeAll(async () => {
     { length: 900 },
     (_, at) => [(at % 250) * 7, BigInt((start + 2 * at) * 1000)] as const,
   );
+  const aroundNaN = (name: string, first: number, apart: number) => ({
+    labels: { __name__: name },
+    samples: [1, Number.NaN, 1, 1].map((value, at) => {
+      return [value, BigInt(start + first + at * apart) * 1000n] as const;
+    }),
+  });
   const all = [
+    aroundNaN('nan_in_fine_bin', 790, 10),
+    aroundNaN('nan_in_coarse_bin', 610, 60),
     ...random.series(),
     { labels: { __name__: 'steady:total', time: 'x', $min: 'y' }, samples },
     { labels: { __name__: 'ratio' }, samples: [[Infinity, samples[400]![1]] as const] },
@@ -93,17 +101,18 @@ beforeAll(async () => {
 }, 300_000);
 afterAll(() => clocked.server.dispose());
 
-test('a query takes the coarsest view that gives the exact result', async () => {
+test('a range query takes the coarsest view that gives the exact result', async () => {
+  // A view leaves out NaN within its bins, so the note shows which one has been read.
+  const read = async (metric: string, window: string, step: number) =>
+    isEstimate(await client('long').ask(range(`count_over_time(${metric}[${window}])`, step)));
   for (const [window, step, table] of [
-    ['10m', '5m', 'coarse'],
-    ['2m', '5m', 'fine'],
-    ['10m', '7s', 'long'],
-  ]) {
-    const times = `from_unixtime(${start + 600}), from_unixtime(${start + 1500}), ${step}`;
-    const plan = await clocked.explain(
-      `SELECT * FROM promql(labs.long, 'rate(steady:total[${window}])', ${times})`,
-    );
-    expect(/labs\.(coarse|fine)/.exec(plan)?.[1] ?? 'long').toBe(table);
+    ['10m', 300, 'coarse'],
+    ['2m', 300, 'fine'],
+    ['10m', 7, 'long'],
+  ] as const) {
+    const isCoarse = await read('nan_in_coarse_bin', window, step);
+    const isView = await read('nan_in_fine_bin', window, step);
+    expect(isCoarse ? 'coarse' : isView ? 'fine' : 'long').toBe(table);
   }
   await expectExact([...wholeBins(60), ...wholeBins(300)]);
 });

@@ -1,7 +1,7 @@
 /** Prometheus writes to a server by remote write, and reads by remote read. */
 import { CreateDatabaseCommand } from '@aws-sdk/client-timestream-write';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { decompressSnappy } from '../../src/api/prometheus/snappy.ts';
+import { seriesIn } from '../promql/client.ts';
 import {
   compressed,
   readRequestOf,
@@ -52,30 +52,11 @@ async function read(
 ) {
   const response = await post('/api/v1/read?db=metrics', readRequestOf(from, to, matchers));
   expect(response.status).toBe(200);
-  const bytes = decompressSnappy(new Uint8Array(await response.arrayBuffer()), 1e8);
-  const [result = Buffer.alloc(0)] = fieldsOf(bytes, 1);
-  return fieldsOf(result, 1).map((series) => ({
-    labels: Object.fromEntries(
-      fieldsOf(series, 1).map((label) => [`${fieldsOf(label, 1)}`, `${fieldsOf(label, 2)}`]),
-    ),
-    values: fieldsOf(series, 2).map((sample) => sample.readDoubleLE(1)),
+  const found = await seriesIn(response);
+  return found.map(({ labels, samples }) => ({
+    labels,
+    values: samples.map((sample) => sample.readDoubleLE(1)),
   }));
-}
-
-function fieldsOf(message: Buffer, field: number): Buffer[] {
-  const found: Buffer[] = [];
-  for (let at = 0; at < message.length; ) {
-    const number = message[at++]! >> 3;
-    let length = 0;
-    for (let shift = 0; ; shift += 7) {
-      const byte = message[at++]!;
-      length += (byte & 0x7f) * 2 ** shift;
-      if (byte < 0x80) break;
-    }
-    if (number === field) found.push(message.subarray(at, at + length));
-    at += length;
-  }
-  return found;
 }
 
 describe('remote write', () => {

@@ -1,5 +1,6 @@
-/** A client of remote write and of Prometheus's HTTP API, and the comparison of its results. */
-import { compressed, requestOf, type SentSeries } from '../support/messages.ts';
+/** A client of remote write, remote read and Prometheus's HTTP API, and the comparison of its results. */
+import { decompressSnappy } from '../../src/api/prometheus/snappy.ts';
+import { compressed, readRequestOf, requestOf, type SentSeries } from '../support/messages.ts';
 
 type Point = readonly [seconds: number, value: string];
 
@@ -58,7 +59,45 @@ export function promqlClient({ url, accessKeyId, secretAccessKey }: Server, loca
       });
       if (response.status !== 204) throw new Error(await response.text());
     },
+    /** Reads one metric by remote read. The times are in seconds. */
+    async read(metric: string, from: number, to: number, parameters = '') {
+      const matchers = [{ type: 0, name: '__name__', value: metric }];
+      const response = await fetch(`${url}/api/v1/read?db=${location}&${parameters}`, {
+        method: 'POST',
+        headers,
+        body: compressed(readRequestOf(BigInt(from * 1000), BigInt(to * 1000), matchers)),
+      });
+      return response.ok ? { series: await seriesIn(response) } : { error: await response.text() };
+    },
   };
+}
+
+/** Decodes the response to a remote read of one query. The samples stay encoded. */
+export async function seriesIn(response: Response) {
+  const bytes = decompressSnappy(new Uint8Array(await response.arrayBuffer()), 1e8);
+  const [result = Buffer.alloc(0)] = fieldsOf(bytes, 1);
+  return fieldsOf(result, 1).map((series) => ({
+    labels: Object.fromEntries(
+      fieldsOf(series, 1).map((label) => [`${fieldsOf(label, 1)}`, `${fieldsOf(label, 2)}`]),
+    ),
+    samples: fieldsOf(series, 2),
+  }));
+}
+
+function fieldsOf(message: Buffer, field: number): Buffer[] {
+  const found: Buffer[] = [];
+  for (let at = 0; at < message.length; ) {
+    const number = message[at++]! >> 3;
+    let length = 0;
+    for (let shift = 0; ; shift += 7) {
+      const byte = message[at++]!;
+      length += (byte & 0x7f) * 2 ** shift;
+      if (byte < 0x80) break;
+    }
+    if (number === field) found.push(message.subarray(at, at + length));
+    at += length;
+  }
+  return found;
 }
 
 /** Returns any type of result as a matrix. */

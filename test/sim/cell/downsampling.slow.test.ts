@@ -13,14 +13,18 @@ test(`a downsampled view loses and repeats no sample (seed ${testSeed})`, async 
     await run('CREATE TABLE sim.fleet (time timestamp, host varchar, v bigint)');
     await run('CREATE MATERIALIZED VIEW sim.coarse AS DOWNSAMPLE sim.fleet EVERY 10m');
     for (let round = 1; round <= 3; round++) {
+      await run('ALTER TABLE sim.fleet SET PROPERTIES retention = 10d');
       await run(`INSERT INTO sim.fleet
-        SELECT bin(ago(5d), 1d) + ${round}s + r * 3m, 'h' || CAST(h AS varchar), r + h
+        SELECT bin(ago(4d) - 9h, 1h) + ${round}s + r * 3m, 'h' || CAST(h AS varchar), r + h
         FROM UNNEST(sequence(1, 30)) AS a(r) CROSS JOIN UNNEST(sequence(1, ${5 * round})) AS b(h)`);
       await run(`DELETE FROM sim.fleet WHERE v % 7 = ${random.integer(7)}`);
+      const sum = await one('SELECT sum(v) FROM sim.fleet');
+      // SQL reads the view only for samples past the retention. These are kept for another day.
+      await run('ALTER TABLE sim.fleet SET PROPERTIES retention = 4d');
       await time.sleep(random.integer(1500));
       pauseOne(5000);
       for (let second = 0; second < 20; second += 2) {
-        expect(await one(SUMS)).toBe(await one('SELECT sum(v) FROM sim.fleet'));
+        expect(await one(SUMS)).toBe(sum);
         await time.sleep(2000);
       }
     }
