@@ -1,6 +1,7 @@
 /** What each protocol gives beside a downsampled view, before and after the raw samples expire. */
 import { CreateBucketCommand, S3Client } from '@aws-sdk/client-s3';
 import { beforeEach, describe, expect, test } from 'vitest';
+import { MEMORY_RETENTION_HOURS_DEFAULT } from '../../src/base/limits/catalog.ts';
 import { matrixOf, promqlClient } from '../promql/client.ts';
 import { type ClockedServer, resetClockedServer } from '../support/clocked-server.ts';
 import { exportOf, gauge, postOtlp } from '../support/otlp.ts';
@@ -54,6 +55,12 @@ async function expire(): Promise<void> {
   expect(await sql('SHOW OBJECTS FROM labs.raw')).toBe('');
 }
 
+/** Moves the clock until a retention of these days ends at that minute of the samples. */
+async function endRetention(days: number, minute: number): Promise<void> {
+  const seconds = at(minute) + days * DAY + MEMORY_RETENTION_HOURS_DEFAULT * 3600;
+  await clocked.advance(`${seconds * 1000 - (await clocked.now())}ms`);
+}
+
 beforeEach(async () => {
   clocked = await resetClockedServer();
   client = promqlClient(clocked.server, 'labs/raw');
@@ -76,7 +83,8 @@ test('a view changes no instant query and no SQL while the table has the samples
 test('the samples after the end of the retention are read, though their bin begins before', async () => {
   await downsample();
   await retain(7);
-  await clocked.advance(`${(at(20) + 7 * DAY) * 1000 - (await clocked.now())}ms`);
+  await endRetention(7, 20);
+  expect(await sql('SELECT count(*) FROM labs.raw')).toBe('100');
   expect(await instant('level', 37)).toBe('7');
   expect(await instant('changes(level[15m])', 37)).toBe('14');
 });
@@ -96,7 +104,8 @@ test('a fine view is read up to the end of its retention, where a coarse one has
       AS DOWNSAMPLE labs.raw EVERY ${every}`);
   await clocked.advance('1d');
   await expire();
-  await clocked.advance(`${(at(20) + 20 * DAY) * 1000 - (await clocked.now())}ms`);
+  await endRetention(20, 20);
+  expect(await sql('SELECT count(*) FROM labs.fine')).toBe('20');
   expect(await instant('count_over_time(level[1h])', 120)).toBe('60');
 });
 

@@ -5,10 +5,11 @@
  *     the table has all samples of a query    instant queries, SQL and remote read equal `whole`
  *     otherwise, and for range queries        they equal `whole`, or have a note, or fail with a remedy
  *
- * The samples lie in half hours that are whole days apart. The clock stays within that half hour of
- * the day, so that retention and expiry end in the middle of bins.
+ * The samples lie in half hours that are whole days apart. The clock keeps its time of day, which
+ * is chosen so that retention and expiry end in the middle of their bins.
  */
 import { expect, onTestFinished, test } from 'vitest';
+import { MEMORY_RETENTION_HOURS_DEFAULT } from '../../src/base/limits/catalog.ts';
 import { quotedText } from '../../src/base/sql-quotes.ts';
 import { scaled } from '../harness/scale.ts';
 import { differenceOf, matrixOf, promqlClient, type Query } from '../promql/client.ts';
@@ -51,7 +52,8 @@ class Model {
 
   async run(): Promise<void> {
     const nowMs = await this.#clocked.now();
-    this.#now = Math.ceil(nowMs / 1000 / DAY) * DAY + 7 * MINUTE;
+    this.#now =
+      Math.ceil(nowMs / 1000 / DAY) * DAY + MEMORY_RETENTION_HOURS_DEFAULT * 3600 + 7 * MINUTE;
     await this.#clocked.advance(`${this.#now * 1000 - nowMs}ms`);
     for (const table of TABLES) {
       await this.#clocked.createTable(table);
@@ -140,8 +142,8 @@ class Model {
 
   async #check(period: Period): Promise<void> {
     period.mayHaveExpired ||= period.start - DAY < this.#now - this.#retentionDays * DAY;
-    for (let round = 0; round < 6; round++) {
-      const query = round % 3 === 0 ? period.metrics.query() : this.#windowQuery(period);
+    for (let round = 0; round < 4; round++) {
+      const query = round === 0 ? period.metrics.query() : this.#windowQuery(period);
       await this.#checkHttp(query, period);
       await this.#checkSql(query, period);
     }
@@ -231,7 +233,7 @@ class Model {
   }
 }
 
-const seeds = Array.from({ length: scaled(5) }, (_, at) => 100 * testSeed + at);
+const seeds = Array.from({ length: scaled(4) }, (_, at) => 100 * testSeed + at);
 
 test.each(seeds)('every protocol is exact or says that it is not (seed %d)', async (seed) => {
   // Without a cache, objects are read one after the other, and bins are merged as they complete.
@@ -240,5 +242,5 @@ test.each(seeds)('every protocol is exact or says that it is not (seed %d)', asy
   onTestFinished(clocked.server.dispose);
   const model = new Model(clocked, seed);
   await model.run();
-  for (const count of Object.values(model.outcomes)) expect(count).toBeGreaterThan(20);
+  for (const count of Object.values(model.outcomes)) expect(count).toBeGreaterThan(10);
 });

@@ -6,10 +6,11 @@
  * A raw sample replaces a row of the same time that stands only for itself. The last row of a bin
  * is a span, which also stands for samples whose times are unknown:
  *
- *     raw samples within the span                       what is kept
- *     its last one, and at least as many as it has      the raw samples
- *     its last one and fewer others, never backfilled   the span, which includes them
- *     any others                                        both, and the span is inexact
+ *     raw samples of the bin                              what is kept
+ *     both ends, and as many as the view has counted      the raw samples
+ *     both ends, and more                                 the raw samples, which may be inexact
+ *     its last ones, and the bin was never backfilled     the span, or the samples if they fill it
+ *     any others within the span                          both, which may be inexact
  *
  * A view leaves out NaN and infinities, so a span with such a marker within it is inexact too.
  */
@@ -65,7 +66,10 @@ function mergeSpan(samples: Samples, span: number, afterMs: number, isBackfilled
     else hasNonFinite = true;
     hasLast ||= times[row] === lastMs;
   }
-  if (hasLast && numbers >= counts[span]!) {
+  // Besides the first row of the bin, a raw sample has its time.
+  const hasFirst = times[from - 2] === afterMs && times[from - 1] === afterMs;
+  if (hasLast && (hasFirst || !isBackfilled) && numbers >= counts[span]!) {
+    if (numbers > counts[span]!) samples.inexactSpans.push([afterMs, lastMs]);
     counts[span] = DROPPED;
     return;
   }
