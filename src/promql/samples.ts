@@ -16,6 +16,10 @@ export class Samples {
   times = new Float64Array(256);
   values = new Float64Array(256);
   lanes = [this.times, this.values];
+  /** For an append-only table, the two arrays that order equal times (storage/arrivals.ts). */
+  ranks: Float64Array[] = [];
+  /** The lanes, followed by the ranks. */
+  arrays = this.lanes;
   count = 0;
   /** The rows of a view that do not agree with the table's (storage/mixed-rows.ts), by their times. */
   readonly inexactSpans: (readonly [afterMs: number, lastMs: number])[] = [];
@@ -25,15 +29,17 @@ export class Samples {
   readonly #breaks: number[] = [];
 
   /** Removes all samples, and makes room for this many. */
-  clear(capacity: number, lanes = 2): void {
+  clear(capacity: number, lanes = 2, ranks = 0): void {
     this.count = 0;
     this.mayHaveAbsent = true;
     this.#breaks.length = 0;
     if (this.inexactSpans.length > 0) this.inexactSpans.length = 0;
     const { length } = this.times;
-    if (capacity <= length && lanes === this.lanes.length) return;
+    if (capacity <= length && lanes === this.lanes.length && ranks === this.ranks.length) return;
     const grown = Math.max(capacity, Math.ceil(1.5 * length));
-    this.lanes = Array.from({ length: lanes }, () => new Float64Array(grown));
+    this.arrays = Array.from({ length: lanes + ranks }, () => new Float64Array(grown));
+    this.lanes = this.arrays.slice(0, lanes);
+    this.ranks = this.arrays.slice(lanes);
     this.times = this.lanes[0]!;
     this.values = this.lanes[1]!;
   }
@@ -50,6 +56,7 @@ export class Samples {
     const breaks = this.#breaks;
     if (breaks.length === 0) return;
     for (const [at, from] of breaks.entries()) this.#merge(from, breaks[at + 1] ?? this.count);
+    if (this.ranks.length > 0) this.#sortByRanks();
     const { times, values, count } = this;
     const isNumber = (at: number) => values[at] !== ABSENT && Number.isFinite(values[at]);
     let first = 0;
@@ -75,7 +82,7 @@ export class Samples {
     let kept = first;
     for (let at = first; at < this.count; at++) {
       if (!test(at)) continue;
-      for (const lane of this.lanes) lane[kept] = lane[at]!;
+      for (const lane of this.arrays) lane[kept] = lane[at]!;
       kept++;
     }
     this.count = kept;
@@ -92,9 +99,25 @@ export class Samples {
     return low;
   }
 
+  #sortByRanks(): void {
+    const { times, count } = this;
+    const [major, minor] = this.ranks as [Float64Array, Float64Array];
+    for (let from = 0, until = 1; from < count; from = until++) {
+      while (until < count && times[until] === times[from]) until++;
+      if (until - from === 1) continue;
+      const order = Array.from({ length: until - from }, (_, at) => from + at);
+      order.sort((a, b) => major[a]! - major[b]! || minor[a]! - minor[b]!);
+      for (const array of this.arrays)
+        array.set(
+          order.map((row) => array[row]!),
+          from,
+        );
+    }
+  }
+
   /** Merges a run into the samples before it. Those of the same time keep their order. */
   #merge(from: number, until: number): void {
-    const { lanes, times } = this;
+    const { arrays: lanes, times } = this;
     let end = from;
     while (end < until && times[end]! < times[from - 1]!) end++;
     const run = lanes.map((lane) => lane.slice(from, end));

@@ -58,6 +58,8 @@ export interface MetricMapping {
   /** By measure name. */
   readonly otlp: ReadonlyMap<string, OtlpNames>;
   readonly isTranslated: boolean;
+  /** Whether the scan has the order of arrival, because a series may have samples of one time. */
+  readonly readsArrivals: boolean;
 }
 
 export interface SeriesScan extends MetricMapping {

@@ -21,6 +21,11 @@ export function msAt(halves: Int32Array, row: number): number {
   return high * LIMB_MS + Math.floor((high * LIMB_NANOS + (halves[2 * row]! >>> 0)) / 1e6);
 }
 
+export function nanosWithinMs(halves: Int32Array, row: number): number {
+  const nanos = halves[2 * row + 1]! * LIMB_NANOS + (halves[2 * row]! >>> 0);
+  return nanos - Math.floor(nanos / 1e6) * 1e6;
+}
+
 /** Writes the times of a range of rows after the `count` that `times` has. */
 export function copyTimes(
   halves: Int32Array,

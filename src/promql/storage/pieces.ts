@@ -10,6 +10,7 @@ import {
   SliceRows,
 } from '../../scan/api.ts';
 import { ABSENT, NEXT_TO_ABSENT, type Samples } from '../samples.ts';
+import { ARRIVAL, type Arrivals, copyRanks } from './arrivals.ts';
 import { copyTimes, msAt } from './milliseconds.ts';
 import { UNMERGED } from './mixed-rows.ts';
 import { isStaleColumn, storedColumnsOf, type ValueColumn } from './table-metrics.ts';
@@ -74,11 +75,13 @@ export class TileColumn {
   readonly #column: ValueColumn;
   readonly #views: readonly ColumnView[];
   readonly #rows: SliceRows;
+  readonly #shared: SliceViews;
 
   constructor(tile: OpenTile, startMs: number, column: ValueColumn, shared: SliceViews) {
     this.tile = tile;
     this.startMs = startMs;
     this.#column = column;
+    this.#shared = shared;
     this.#views = shared.of(column);
     shared.rows ??= new SliceRows(tile);
     this.#rows = shared.rows;
@@ -99,6 +102,7 @@ export class TileColumn {
     const views = this.#views;
     this.tile.reader.timesOf(slice).copy(from, until, NANOS, 0);
     copyTimes(NANOS, 0, until - from, samples);
+    if (samples.ranks.length > 0) copyRanks(NANOS, this.#arrivals(), [0, until - from], samples);
     for (let at = 0; at < views.length; at++) {
       if (at > 0) views[at]!.bind(this.#rows);
       const { base, doubles, bytes } = views[at]!;
@@ -114,11 +118,22 @@ export class TileColumn {
     const { valid } = views[0]!;
     addRows(samples, until - from, this.#column, valid && ((row) => valid[from + row] === 1));
   }
+
+  /** Those of the current rows, which are counted from the first. */
+  #arrivals(): Arrivals | undefined {
+    this.#shared.arrivals ??= new ColumnView(ARRIVAL);
+    const view = this.#shared.arrivals;
+    view.bind(this.#rows);
+    if (view.isAbsent) return undefined;
+    const [{ ints, base, valid }, { from }] = [view, this.#rows];
+    return { halves: ints, cellOf: (row) => (valid?.[from + row] === 0 ? -1 : base + from + row) };
+  }
 }
 
 /** The buffers that all tiles of a scan share. */
 export class SliceViews {
   rows: SliceRows | undefined;
+  arrivals: ColumnView | undefined;
   readonly #views = new Map<ValueColumn, readonly ColumnView[]>();
 
   of(column: ValueColumn): readonly ColumnView[] {
@@ -184,7 +199,7 @@ export class ObjectPiece implements Piece {
       );
   }
 
-  /** The first vector has the times, and each of the others one lane. */
+  /** The first vector has the times, and each further one a lane. The arrivals may follow. */
   #append(vectors: readonly VectorView[], first: number, end: number, samples: Samples): void {
     const { cells32 } = viewOf(vectors[0]!, 'bigint');
     let from = first;
@@ -192,12 +207,21 @@ export class ObjectPiece implements Piece {
     while (from < until && msAt(cells32, from) < this.startMs) from++;
     while (from < until && msAt(cells32, until - 1) >= this.#untilMs) until--;
     copyTimes(cells32, from, until, samples);
-    for (let lane = 1; lane < vectors.length; lane++)
+    const lanes = 2 + (this.#column.companions?.length ?? 0);
+    if (samples.ranks.length > 0)
+      copyRanks(cells32, arrivalsIn(vectors[lanes]), [from, until], samples);
+    for (let lane = 1; lane < lanes; lane++)
       copyDoubles(doublesOf(vectors[lane]!, from, until), samples.lanes[lane]!, samples.count);
     const values = vectors[1]!;
     const isValid = values.allValid ? undefined : (row: number) => !values.isNull(from + row);
     addRows(samples, until - from, this.#column, isValid);
   }
+}
+
+function arrivalsIn(vector: VectorView | undefined): Arrivals | undefined {
+  if (vector === undefined) return undefined;
+  const halves = viewOf(vector, 'bigint').cells32;
+  return { halves, cellOf: (row) => (vector.isNull(row) ? -1 : row) };
 }
 
 function doublesOf(vector: VectorView, from: number, until: number): Float64Array {
@@ -219,7 +243,11 @@ export class CopiedPiece implements Piece {
   readonly #mayHaveAbsent: boolean;
 
   /** It takes over the memory of `spent` if that fits, because allocating costs more than copying. */
-  constructor({ lanes, times, count, mayHaveAbsent }: Samples, from: number, spent?: Piece) {
+  constructor(
+    { arrays: lanes, times, count, mayHaveAbsent }: Samples,
+    from: number,
+    spent?: Piece,
+  ) {
     this.#mayHaveAbsent = mayHaveAbsent;
     this.startMs = times[from]!;
     this.rows = count - from;
@@ -234,22 +262,22 @@ export class CopiedPiece implements Piece {
 
   appendTo(samples: Samples): void {
     const { rows } = this;
-    for (let at = 0; at < samples.lanes.length; at++)
-      samples.lanes[at]!.set(this.#cells.subarray(at * rows, (at + 1) * rows), samples.count);
+    for (let at = 0; at < samples.arrays.length; at++)
+      samples.arrays[at]!.set(this.#cells.subarray(at * rows, (at + 1) * rows), samples.count);
     samples.mayHaveAbsent ||= this.#mayHaveAbsent;
     samples.extend(samples.count + rows);
   }
 }
 
 /** Replaces the samples by those of the pieces, which it sorts. */
-export function readPieces(pieces: Piece[], samples: Samples, lanes: number): void {
+export function readPieces(pieces: Piece[], samples: Samples, lanes: number, ranks = 0): void {
   let rows = 0;
   let isSorted = true;
   for (let at = 0; at < pieces.length; at++) {
     rows += pieces[at]!.rows;
     isSorted &&= at === 0 || pieces[at - 1]!.startMs <= pieces[at]!.startMs;
   }
-  samples.clear(rows, lanes);
+  samples.clear(rows, lanes, ranks);
   samples.mayHaveAbsent = false;
   if (!isSorted) pieces.sort((a, b) => a.startMs - b.startMs);
   for (const piece of pieces) piece.appendTo(samples);

@@ -21,6 +21,7 @@ import { type Budget, SAMPLE_BYTES, SERIES_WORK } from '../budget.ts';
 import { type Labels, labelValue, withLabel } from '../labels.ts';
 import { labelsTest } from '../matchers.ts';
 import type { MetricsTask, SeriesScan } from '../task.ts';
+import { ARRIVAL } from './arrivals.ts';
 import { ObjectPiece, type Piece, SliceViews, TileColumn, TilePiece } from './pieces.ts';
 import { sealedLabels, storedLabels } from './stored-labels.ts';
 import { storedColumnsOf, type ValueColumn } from './table-metrics.ts';
@@ -167,9 +168,15 @@ export class ScannedSeries {
     const { thread, budget } = this.#run;
     const { meter } = this.#reading;
     const times = timesOf(split);
+    const hasArrivals =
+      this.#scan.readsArrivals && split.resident.columns.some(({ id }) => id === ARRIVAL.columnId);
     for (const column of new Set(entries.map((entry) => entry.column))) {
       const own = entries.filter((entry) => entry.column === column);
-      const fields = [{ kind: 'time' } as const, ...storedColumnsOf(column)].map(fieldIdOf);
+      const fields = [
+        { kind: 'time' } as const,
+        ...storedColumnsOf(column),
+        ...(hasArrivals ? [ARRIVAL] : []),
+      ].map(fieldIdOf);
       const wanted = { fields, stretches: own.flatMap(({ stretches }) => stretches) };
       await ObjectCursor.with(
         split.resident,

@@ -34,6 +34,7 @@ class StoredSeries implements SampledSeries {
   readonly labels: Labels;
   readonly dropsName = false;
   readonly lanes: number;
+  readonly ranks: number;
   readonly selection: Selection;
   pieces: Piece[] = [];
   /** The first times of the parts that are known to have it, and have not been read. */
@@ -42,14 +43,15 @@ class StoredSeries implements SampledSeries {
   /** Whether it has been passed on in part. */
   isBegun = false;
 
-  constructor(labels: Labels, lanes: number, selection: Selection) {
+  constructor(labels: Labels, lanes: number, ranks: number, selection: Selection) {
     this.labels = labels;
     this.lanes = lanes;
+    this.ranks = ranks;
     this.selection = selection;
   }
 
   read(samples: Samples): void {
-    readPieces(this.pieces, samples, this.lanes);
+    readPieces(this.pieces, samples, this.lanes, this.ranks);
     mergeRows(samples, this.selection, Infinity);
   }
 }
@@ -81,6 +83,7 @@ class SeriesReader {
   readonly #user: SeriesUser;
   readonly #scans: readonly ScannedSeries[];
   readonly #lanes: number;
+  readonly #ranks: number;
   readonly #sources: readonly Source[];
   /** Those of the sources from the current one up to `#unannounced`. */
   readonly #announced: Announced[] = [];
@@ -98,6 +101,7 @@ class SeriesReader {
     this.#selection = run.task.selections[selection]!;
     this.#user = user;
     this.#lanes = 2 + Math.max(0, ...companions);
+    this.#ranks = run.task.scans[selection]!.some(({ readsArrivals }) => readsArrivals) ? 2 : 0;
     this.#scans = ScannedSeries.allOf(run, selection);
     this.#sources = this.#scans.flatMap(sourcesOf).sort((a, b) => a.startMs - b.startMs);
   }
@@ -221,14 +225,14 @@ class SeriesReader {
   #samplesOf(pieces: Piece[]): Samples {
     this.#makeRoom(pieces);
     this.#samples ??= new Samples();
-    readPieces(pieces, this.#samples, this.#lanes);
+    readPieces(pieces, this.#samples, this.#lanes, this.#ranks);
     return this.#samples;
   }
 
   #makeRoom(pieces: readonly Piece[]): void {
     const more = Math.max(0, sumOf(pieces, ({ rows }) => rows) - this.#longest);
     this.#longest += more;
-    this.#hold(8 * this.#lanes * more);
+    this.#hold(8 * (this.#lanes + this.#ranks) * more);
   }
 
   #keep(series: StoredSeries, piece: Piece): void {
@@ -241,7 +245,7 @@ class SeriesReader {
       if (this.#series.values.length === PROMQL_SERIES_MAX)
         throw new EvaluationError(`a selector matches more than ${PROMQL_SERIES_MAX} series`);
       this.#hold(bytesOf(labels));
-      return new StoredSeries(labels, this.#lanes, this.#selection);
+      return new StoredSeries(labels, this.#lanes, this.#ranks, this.#selection);
     });
   }
 

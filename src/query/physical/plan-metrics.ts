@@ -7,10 +7,12 @@
 import { floorDiv } from '../../base/arithmetic.ts';
 import type { DownsampledField } from '../../base/downsampling.ts';
 import { validation } from '../../base/errors.ts';
+import { ARRIVAL_COLUMN_NAME } from '../../base/hidden-columns.ts';
 import { intersectionOf } from '../../base/intervals.ts';
 import { PROMQL_SELECTORS_MAX } from '../../base/limits/promql.ts';
 import { NAME_LABEL } from '../../base/metric-names.ts';
 import { floorMs, type MsRange } from '../../base/ms-ranges.ts';
+import { SLOT_DIMENSION } from '../../base/names.ts';
 import {
   downsampledViews,
   type MaterializedView,
@@ -220,7 +222,12 @@ export class MetricsPlanner {
     needsKeysOnly: boolean,
   ): SeriesScanPlan {
     const columns = [...new Set([...new Set(measures.map((each) => each.columns))].flat())];
-    const stored = columns.flatMap((column) => [column, ...(column.companions ?? [])]);
+    const readsArrivals =
+      !needsKeysOnly && metrics.schema.dimensionId(SLOT_DIMENSION) !== undefined;
+    const stored = [
+      ...columns.flatMap((column) => [column, ...(column.companions ?? [])]),
+      ...(readsArrivals ? [{ name: ARRIVAL_COLUMN_NAME, type: 'timestamp' } as const] : []),
+    ];
     const isSingle = columns.every(({ name }) => metrics.schema.column(name)?.kind !== 'multi');
     const filters = narrowingOf(metrics, measures, matchers);
     const names =
@@ -257,7 +264,11 @@ export class MetricsPlanner {
       ? new Map(measures.map((each) => [each.name, each.columns]))
       : undefined;
     const { isTranslated, renamed } = metrics;
-    return { plan, isKey, mapping: { columns, columnsByMeasure, otlp, isTranslated, renamed } };
+    return {
+      plan,
+      isKey,
+      mapping: { columns, columnsByMeasure, otlp, isTranslated, renamed, readsArrivals },
+    };
   }
 }
 
