@@ -9,9 +9,13 @@ const VIEW_ROWS = [
 ] as const;
 
 /** Describes each row by its time, and a span also by its number of samples. */
-function merged(raw: readonly number[], isBackfilled: boolean, untilMs = Infinity): string {
+function merged(
+  raw: readonly number[],
+  isBackfilled: boolean,
+  { untilMs = Infinity, ranks = 0 } = {},
+): string {
   const samples = new Samples();
-  samples.clear(20, 3);
+  samples.clear(20, 3, ranks);
   for (const [ms, count] of [...VIEW_ROWS, ...raw.map((ms) => [ms, UNMERGED] as const)]) {
     for (const [lane, cell] of [ms, 7, count].entries()) samples.lanes[lane]![samples.count] = cell;
     samples.extend(samples.count + 1);
@@ -38,7 +42,12 @@ test.each([
   expect(merged(raw, isBackfilled)).toBe(expected);
 });
 
+test('a backfill of the same times into an append-only table may have added samples', () => {
+  expect(merged([10, 20, 30, 40], true, { ranks: 2 })).toContain('inexact');
+  expect(merged([10, 20, 30, 40], false, { ranks: 2 })).toBe('10 20 30 40');
+});
+
 test('a bin is merged only once it has been read to its end', () => {
-  expect(merged([30, 40], false, 60)).toBe('10 30×0 40×3 40×0');
-  expect(merged([30, 40], false, 61)).toBe('10 40×3');
+  expect(merged([30, 40], false, { untilMs: 60 })).toBe('10 30×0 40×3 40×0');
+  expect(merged([30, 40], false, { untilMs: 61 })).toBe('10 40×3');
 });

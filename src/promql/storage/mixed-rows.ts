@@ -13,6 +13,7 @@
  *     any others within the span                          both, which may be inexact
  *
  * A view leaves out NaN and infinities, so a span with such a marker within it is inexact too.
+ * So is a row that a backfill replaces in an append-only table, where it may be a further sample.
  */
 import { overlaps } from '../../base/intervals.ts';
 import type { Selection } from '../evaluate/steps.ts';
@@ -35,14 +36,18 @@ export function mergeRows(samples: Samples, selection: Selection, untilMs: numbe
   if (!counts.subarray(0, end).includes(UNMERGED)) return;
   const isRawAt = (row: number, ms: number) =>
     row < end && times[row] === ms && counts[row] === UNMERGED;
+  const isAppendOnly = samples.ranks.length > 0;
   let previousMs = -Infinity;
   for (let row = 0; row < end; row++) {
     if (counts[row]! <= UNMERGED) continue;
     const ms = times[row]!;
     // The first row of the bin is missing if no further window needs it.
     const afterMs = Math.max(previousMs, Math.floor((ms - 1) / binMs) * binMs);
-    if (counts[row]! > 1) mergeSpan(samples, row, afterMs, overlaps(backfilled, [ms, ms + 1]));
+    const isBackfilled = overlaps(backfilled, [ms, ms + 1]);
+    if (counts[row]! > 1) mergeSpan(samples, row, afterMs, isBackfilled);
     else if (isRawAt(row - 1, ms) || isRawAt(row + 1, ms)) counts[row] = DROPPED;
+    if (isBackfilled && isAppendOnly && counts[row] === DROPPED)
+      samples.inexactSpans.push([afterMs, ms]);
     previousMs = ms;
   }
   for (let row = 0; row < end; row++) if (counts[row] === UNMERGED) counts[row] = 1;
