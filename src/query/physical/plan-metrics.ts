@@ -185,13 +185,13 @@ export class MetricsPlanner {
       const times = [Math.max(fromMs, Math.min(...keptMs)), toMs + 1] as const;
       return times[0] > toMs ? [] : tables.slice(0, -1).map((table) => ({ ...table, times }));
     };
-    const { state } = this.#lookup;
-    if (downsampledViews(state, entry).length === 0)
-      return { parts: [...markersFor([entry]), own] };
     const withExpired = (times: MsRange): Part => {
       return { ...own, name: { ...own.name, includesExpired: true }, times };
     };
     if (output.kind === 'downsample') return { parts: [withExpired(own.times)] };
+    const { state } = this.#lookup;
+    if (downsampledViews(state, entry).length === 0)
+      return { parts: [...markersFor([entry]), own] };
     const options = { nowMs: this.#nowMs, binMsMax, mayEstimate };
     const { raw, stored, backfilled, excluded } = resolutionsOf(
       this.#lookup,
