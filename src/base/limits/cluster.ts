@@ -14,8 +14,8 @@ export const MEMBER_HEARTBEAT_MS = 100;
  */
 export const MEMBER_SILENCE_MS = 600;
 /**
- * How long a cluster waits for a stopped member of an earlier release before it finishes the upgrade
- * without it. @public
+ * How long a cluster waits for a stopped member of an earlier release before it finishes the
+ * upgrade without it. @public
  */
 export const MEMBER_UPGRADE_MS_MAX = 15 * 60_000;
 /**
