@@ -14,6 +14,12 @@
  *                                 for all rows, and so fails in rows that do not need it.
  *   grouping_sets                 This optimizer takes cubic time in the number of sets, and cannot
  *                                 be interrupted.
+ *   join_elimination              This optimizer drops an outer join below DISTINCT if its columns
+ *                                 are unused, although a window or a LIMIT in between sees its rows.
+ *   outer_join_simplification     This optimizer turns `LEFT JOIN … WHERE x IS NULL` into an anti
+ *                                 join, which returns wrong rows for some conditions.
+ *   partial_aggregate_pushdown    This optimizer aggregates before a join, and so fails in rows that
+ *                                 the join excludes. Our planner does the same where it pays.
  *   max_expression_depth          Our own limits on nesting apply first, with messages for users.
  *   autoinstall, autoload         No extension is ever downloaded.
  *   enable_external_access        SQL has no network, and only files in allowed_directories.
@@ -46,6 +52,14 @@ export interface EngineOptions {
   /** Keeps footers and pages in memory. Only for an instance whose files are never deleted. */
   readonly cachesFiles?: boolean;
 }
+
+const DISABLED_OPTIMIZERS = [
+  'common_subexpressions',
+  'grouping_sets',
+  'join_elimination',
+  'outer_join_simplification',
+  'partial_aggregate_pushdown',
+];
 
 const CHANGEABLE_SETTINGS = [
   'max_streaming_buffer_size',
@@ -85,7 +99,7 @@ function settings(options: EngineOptions): readonly string[] {
     `SET GLOBAL parquet_metadata_cache = ${cachesFiles}`,
     `SET GLOBAL enable_external_file_cache = ${cachesFiles}`,
     `SET GLOBAL validate_external_file_cache = 'NO_VALIDATION'`,
-    `SET GLOBAL disabled_optimizers = 'common_subexpressions,grouping_sets'`,
+    `SET GLOBAL disabled_optimizers = '${DISABLED_OPTIMIZERS.join(',')}'`,
     // DuckDB would compare all pairs of rows if it estimates that the left side is small.
     `SET GLOBAL asof_loop_join_threshold = 0`,
     `SET GLOBAL max_expression_depth = ${ENGINE_EXPRESSION_DEPTH_MAX}`,
