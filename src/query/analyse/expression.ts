@@ -36,6 +36,7 @@ import {
   operation,
   unified,
 } from './operators.ts';
+import { withOperand } from './random-operands.ts';
 import { resolveField, resolveLambdaParameter, sameName } from './scope.ts';
 import { existsQuery, quantifiedQuery, scalarQuery } from './subqueries.ts';
 import type { CaseBranch, Expression } from './typed.ts';
@@ -169,14 +170,14 @@ function predicate(node: Predicate, env: Environment): Expression {
       return quantifiedQuery(node, of(node.left), env);
     case 'between': {
       const [value, low, high] = comparedOperands([node.operand, node.low, node.high], of);
-      return between(value!, low!, high!, at);
+      return withOperand(value!, env.analysis, (operand) => between(operand, low!, high!, at));
     }
-    case 'in-list': {
-      const value = of(node.operand);
-      const listed = inList(value, node.items.map(of), at);
-      if (listed.kind === 'or') env.analysis.repetitions.add(value, node.items.length, at);
-      return listed;
-    }
+    case 'in-list':
+      return withOperand(of(node.operand), env.analysis, (value) => {
+        const listed = inList(value, node.items.map(of), at);
+        if (listed.kind === 'or') env.analysis.repetitions.add(value, node.items.length, at);
+        return listed;
+      });
     case 'like': {
       const escapedBy = node.escape && of(node.escape);
       return like(of(node.operand), of(node.pattern), escapedBy, at);
@@ -210,11 +211,12 @@ function lazyForm(
       const text = (type: string) => `All COALESCE operands must be the same type: ${type}`;
       return { kind: 'coalesce', ...unified([first, ...others()], at, text) };
     }
-    case 'nullif': {
-      analysis.repetitions.add(first, 1, at);
-      const equal = operation('=', [first, ...others()], at);
-      return { kind: 'null-if', type: first.type, value: first, equal };
-    }
+    case 'nullif':
+      return withOperand(first, analysis, (value) => {
+        analysis.repetitions.add(value, 1, at);
+        const equal = operation('=', [value, ...others()], at);
+        return { kind: 'null-if', type: value.type, value, equal };
+      });
     case 'try':
       return { kind: 'try', type: first.type, value: first };
     default:
@@ -343,7 +345,12 @@ function logical({ operator, operands }: ast.Logical, env: Environment): Express
 }
 
 function caseExpression(node: ast.Case, env: Environment): Expression {
-  const operand = node.operand && analyseExpression(node.operand, env);
+  if (node.operand === undefined) return branchesOf(node, undefined, env);
+  const value = analyseExpression(node.operand, env);
+  return withOperand(value, env.analysis, (operand) => branchesOf(node, operand, env));
+}
+
+function branchesOf(node: ast.Case, operand: Expression | undefined, env: Environment): Expression {
   if (operand) env.analysis.repetitions.add(operand, node.branches.length, node.at);
   const whens = node.branches.map(({ when }) => {
     const value = analyseExpression(when, env);

@@ -20,7 +20,8 @@ import {
 } from '../analyse/functions/comparison.ts';
 import { type Constants, constantsFor, type SqlTextOf } from '../analyse/functions/overload.ts';
 import { withMemoryCheckEach, withMemoryCheckFor } from '../analyse/functions/sizes.ts';
-import { fieldText } from '../analyse/functions/sql-text.ts';
+import { applyLambda, bound, fieldText } from '../analyse/functions/sql-text.ts';
+import { isRandom, WITH_VALUE } from '../analyse/random-operands.ts';
 import type { Column, Comparison, Expression, ExpressionOf, Relation } from '../analyse/typed.ts';
 import { BOOLEAN, physicalFieldNames, physicalType } from '../analyse/types.ts';
 import { columnName } from '../plan/api.ts';
@@ -74,6 +75,7 @@ function textOf(expression: Expression, context: ExpressionContext): string {
       return literalText(null, expression.type);
     case 'call':
       return (
+        withValueText(expression, text) ??
         addedUpText(expression, text, context.fastPaths) ??
         callText(expression, expression.arguments, context)
       );
@@ -119,6 +121,19 @@ function textOf(expression: Expression, context: ExpressionContext): string {
     default:
       return assertNever(expression, 'expression');
   }
+}
+
+/** Returns undefined for any other call than that which binds a random operand to a name. */
+function withValueText(
+  { overload, arguments: [value, lambda] }: ExpressionOf<'call'>,
+  text: (operand: Expression) => string,
+): string | undefined {
+  if (overload !== WITH_VALUE || value === undefined || lambda?.kind !== 'lambda') return undefined;
+  // The body runs once for each row, so unlike that of other lambdas it may draw numbers in a TRY.
+  const parameters = lambda.parameters.map(({ argument }) => argumentName(argument));
+  const operand = text(value);
+  const body = `lambda ${parameters.join(', ')}: ${text(lambda.body)}`;
+  return bound(operand, (name) => applyLambda(body, [name]));
 }
 
 function arrayText(array: ExpressionOf<'array'>, elements: readonly string[]): string {
@@ -279,7 +294,9 @@ function quantifiedOf(expression: ExpressionOf<'quantified'>, context: Expressio
   // The comparison is hoisted out of a TRY with all its inputs. The TRY is still NULL if the value
   // fails.
   const within = context.inTry ? { ...context, hoistVolatile: context.hoist } : context;
-  const value = expressionText(expression.value, within);
+  const written = expressionText(expression.value, within);
+  // The SQL below repeats the value. Inside a TRY, its random numbers are columns already.
+  const value = isRandom(expression.value) && !context.inTry ? context.hoist(written) : written;
   const fails = context.inTry && expression.value.kind !== 'column';
   const compared = fails ? `TRY(${value})` : value;
   const texts = { value: compared, query: subqueryText(expression, context) };
@@ -342,6 +359,9 @@ function quantifiedText(
     const without = `WHEN 0 THEN ${!isAny} WHEN 1 THEN CASE WHEN ${value} IS NOT NULL THEN ${!isAny} END`;
     return `(CASE WHEN ${compared} IS ${isAny} THEN ${isAny} ELSE CASE (${kinds}) ${without} END END)`;
   };
+  // The forms for these cases contain the sub-query several times, and each copy would draw anew.
+  const isRepeated = isCorrelated || type.kind === 'array' || type.kind === 'row';
+  if (isRepeated && isRandom({ kind: 'exists', type: BOOLEAN, query })) return paired(text);
   if (type.kind !== 'double' && type.kind !== 'array' && type.kind !== 'row')
     return withOwnNulls(native(text));
   if (!fastPaths.allows('subquery_comparison')) return paired(rows(`DISTINCT ${name}`));
