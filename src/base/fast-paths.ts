@@ -22,6 +22,10 @@ export const FAST_PATH_DESCRIPTIONS = [
     'finds series and distinct values in the indexes of objects, and reads only their pages',
   ],
   ['scan_filters', 'evaluates other predicates in the scan, before SQL reads the rows'],
+  [
+    'early_evaluation',
+    'evaluates an expression that can fail before the joins and conditions that exclude rows from it',
+  ],
   ['kernels', 'aggregates the columns of tiles in place, without SQL'],
   [
     'file_kernels',

@@ -7,6 +7,7 @@
  */
 import { type SqlTemplate, sqlTemplate } from '../../base/sql-template.ts';
 import type { PlanContext, PlannedPasses, QueryPlan } from '../plan/api.ts';
+import { EvaluationOrder } from './evaluation-order.ts';
 import { RelationLowering } from './relation.ts';
 import { checkText } from './text.ts';
 
@@ -20,5 +21,6 @@ export function lowerQuery(
   context: PlanContext,
   passes?: PlannedPasses,
 ): SqlTemplate {
-  return sqlTemplate(checkText(new RelationLowering(context, passes).result(relation, outputs)));
+  const lowering = new RelationLowering(context, new EvaluationOrder(relation, context), passes);
+  return sqlTemplate(checkText(lowering.result(relation, outputs)));
 }

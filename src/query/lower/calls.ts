@@ -8,8 +8,8 @@
 import { assert, assertDefined } from '../../base/assert.ts';
 import { type AggregatePart, constantsFor } from '../analyse/functions/overload.ts';
 import { bound, raise } from '../analyse/functions/sql-text.ts';
+import { isRandom } from '../analyse/random-operands.ts';
 import { structuralKey } from '../analyse/structural-key.ts';
-import { anyWithin, isVolatileCall } from '../analyse/tree.ts';
 import type {
   AggregateCall,
   Expression,
@@ -19,74 +19,102 @@ import type {
   WindowCall,
 } from '../analyse/typed.ts';
 import { physicalType } from '../analyse/types.ts';
+import { type EvaluationOrder, opaqueText } from './evaluation-order.ts';
 import { type ExpressionContext, expressionText, isWrittenNull } from './expression.ts';
 import { isConstant } from './select.ts';
-
-function sortKeyText(key: SortKey, context: ExpressionContext): string {
-  return `${expressionText(key.expression, context)}${directionText(key)}`;
-}
 
 export function directionText(key: SortKey): string {
   return `${key.descending ? ' DESC' : ' ASC'} NULLS ${key.nullsFirst ? 'FIRST' : 'LAST'}`;
 }
 
-export function aggregateText(call: AggregateCall, context: ExpressionContext): string {
-  return assembled(call, context, '');
+export function aggregateText(
+  call: AggregateCall,
+  context: ExpressionContext,
+  order: EvaluationOrder,
+): string {
+  return assembled(call, { context, order }, '');
 }
 
-export function windowText(call: WindowCall, context: ExpressionContext): string {
+export function windowText(
+  call: WindowCall,
+  context: ExpressionContext,
+  order: EvaluationOrder,
+): string {
   const over = ` OVER (${overText(call, context)})`;
   if (call.overload.kind === 'window') return `${windowCallText(call, context)}${over}`;
-  return assembled({ ...call, orderBy: [] }, context, over);
+  return assembled({ ...call, orderBy: [] }, { context, order }, over);
 }
 
-/** The fields that aggregate calls and window calls share. */
-type Call = Omit<AggregateCall, 'filter'> & { readonly filter?: Expression };
+/**
+ * A random operand becomes a column of the input. One call may consist of several of DuckDB's, which
+ * must see the same value, and DuckDB fails if two windows have equal keys that are volatile.
+ */
+function operandText(operand: Expression, context: ExpressionContext): string {
+  const text = expressionText(operand, context);
+  return isRandom(operand) ? context.hoist(text) : text;
+}
 
-function assembled(call: Call, context: ExpressionContext, over: string): string {
+/** The SQL of a call's arguments, of the keys of its ORDER BY, and of its FILTER. */
+interface CallTexts {
+  readonly args: readonly string[];
+  readonly orders: readonly string[];
+  readonly filter: string | undefined;
+}
+
+function assembled(
+  call: AggregateCall,
+  { context, order }: { readonly context: ExpressionContext; readonly order: EvaluationOrder },
+  over: string,
+): string {
   const { lower } = call.overload;
   assert(lower.kind === 'aggregate-sql', `${call.overload.name} is an aggregate`);
-  const [args, types, constants] = argumentsOf(call, context);
-  const { parts, finish } = lower.call(args, types, constants);
-  const texts = parts.map((part) => `${partText(part, call, args, context)}${over}`);
+  const own = callTexts(call, context, order);
+  const { parts, finish } = lower.call(own.args, ...typesOf(call, context));
+  const texts = parts.map((part) => `${partText(part, call, own)}${over}`);
   const text = finish ? finish(texts) : (texts[0] ?? '');
   // DuckDB forgets the result type of a finishing function that is passed a NULL literal.
   const isUntyped = finish !== undefined && call.arguments.some(isWrittenNull);
   return isUntyped ? `CAST(${text} AS ${physicalType(call.column.type)})` : text;
 }
 
-/** The arguments that are passed to a function's lowering. */
-function argumentsOf(
-  { arguments: args, column, overload, distinct }: Call,
+function callTexts(
+  call: AggregateCall,
   context: ExpressionContext,
-) {
-  const types = { arguments: args.map(({ type }) => type), result: column.type, distinct };
-  const texts = args.map((each) => {
-    const text = expressionText(each, context);
-    // The order of a DISTINCT aggregate repeats its argument, which must then have the same value.
-    return distinct && anyWithin(each, isVolatileCall) ? context.hoist(text) : text;
-  });
-  return [texts, types, constantsFor(overload, context.constants)] as const;
-}
-
-function partText(
-  part: AggregatePart,
-  call: Call,
-  args: readonly string[],
-  context: ExpressionContext,
-): string {
+  order: EvaluationOrder,
+): CallTexts {
+  const filter = call.filter && operandText(call.filter, context);
+  // DuckDB computes the operands for all rows, including those that the filter excludes.
+  const filteredText = (operand: Expression): string => {
+    if (filter === undefined || !order.pinsFailing(operand)) return operandText(operand, context);
+    const text = opaqueText([filter], expressionText(operand, context));
+    return isRandom(operand) ? context.hoist(text) : text;
+  };
+  const args = call.arguments.map(filteredText);
   const orders = call.orderBy.flatMap((key) => {
     const isKey = (each: Expression) => structuralKey(each) === structuralKey(key.expression);
     const argument = call.distinct ? args[call.arguments.findIndex(isKey)] : undefined;
-    const text = argument ?? expressionText(key.expression, context);
+    const text = argument ?? filteredText(key.expression);
     return isConstant(text) ? [] : [`${text}${directionText(key)}`];
   });
+  return { args, orders, filter };
+}
+
+/** What a function's lowering is passed besides the arguments. */
+function typesOf(
+  { arguments: args, column, overload, distinct }: AggregateCall,
+  context: ExpressionContext,
+) {
+  const types = { arguments: args.map(({ type }) => type), result: column.type, distinct };
+  return [types, constantsFor(overload, context.constants)] as const;
+}
+
+function partText(part: AggregatePart, call: AggregateCall, texts: CallTexts): string {
+  const orders = [...texts.orders];
   // An aggregate of several values at once, such as a list of rows, is ordered by the whole value
   // when it is DISTINCT. The value begins with the key of the order.
   if (part.orderBy !== undefined)
     orders.push(call.distinct ? assertDefined(part.args[0], 'what is gathered') : part.orderBy);
-  const filters = part.filter === undefined ? [] : [part.filter];
-  if (call.filter !== undefined) filters.push(expressionText(call.filter, context));
+  const filters = [part.filter, texts.filter].filter((each) => each !== undefined);
   const distinct = call.distinct || part.distinct ? 'DISTINCT ' : '';
   const order = orders.length === 0 ? '' : ` ORDER BY ${orders.join(', ')}`;
   const filter = filters.length === 0 ? '' : ` FILTER (WHERE ${filters.join(' AND ')})`;
@@ -96,15 +124,18 @@ function partText(
 function windowCallText(call: WindowCall, context: ExpressionContext): string {
   const { lower } = call.overload;
   assert(lower.kind === 'sql', `${call.overload.name} is a window function`);
-  const text = lower.text(...argumentsOf(call, context));
+  const args = call.arguments.map((each) => operandText(each, context));
+  const text = lower.text(args, ...typesOf(call, context));
   if (!call.ignoreNulls) return text;
   assert(text.endsWith(')'), 'a window call ends with its arguments');
   return `${text.slice(0, -1)} IGNORE NULLS)`;
 }
 
 function overText(call: WindowCall, context: ExpressionContext): string {
-  const partitions = call.partitionBy.map((key) => expressionText(key, context));
-  const orders = call.orderBy.map((key) => sortKeyText(key, context));
+  const partitions = call.partitionBy.map((key) => operandText(key, context));
+  const orders = call.orderBy.map(
+    (key) => `${operandText(key.expression, context)}${directionText(key)}`,
+  );
   return [
     partitions.length === 0 ? '' : `PARTITION BY ${partitions.join(', ')}`,
     orders.length === 0 ? '' : `ORDER BY ${orders.join(', ')}`,

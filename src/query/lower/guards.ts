@@ -11,14 +11,13 @@
  *     evaluates the rows again one by one. A CASE does not, so it is used instead inside a TRY.
  */
 
-import { sql } from '../analyse/functions/define.ts';
 import type { Constants } from '../analyse/functions/overload.ts';
-import { bound, ERROR_MARK, NAN } from '../analyse/functions/sql-text.ts';
-import { anyWithin, mapOperands, operandsOf } from '../analyse/tree.ts';
+import { bound, ERROR_MARK } from '../analyse/functions/sql-text.ts';
+import { anyWithin, isConstant, operandsOf } from '../analyse/tree.ts';
 import type { Expression, ExpressionOf } from '../analyse/typed.ts';
 import { innerTypes } from '../analyse/types.ts';
 import { PARSING } from '../functions/api.ts';
-import { foldToNanos } from '../plan/api.ts';
+import { BUCKET, foldToNanos } from '../plan/api.ts';
 
 /** Whether a part of the expression is the same for all rows and may fail. */
 export function holdsFailingConstant(expression: Expression, constants: Constants): boolean {
@@ -54,19 +53,27 @@ function natureOf(expression: Expression, constants: Constants): Constness {
   }
 }
 
+/** Whether the expression may fail for some rows and not for others. Sub-queries are left out. */
+export function failsInSomeRows(expression: Expression, constants: Constants): boolean {
+  if (expression.kind === 'try' || isConstant(expression)) return false;
+  const isQuiet = expression.kind === 'cast' && expression.mode === 'try';
+  if (!isQuiet && mayFail(expression, constants)) return true;
+  return operandsOf(expression).some((operand) => failsInSomeRows(operand, constants));
+}
+
 const NEVER_FAIL = new Set(['=', '<>', '<', '<=', '>', '>=', 'is distinct from', '||', 'like']);
 
-/** Whether a constant may fail although its operands do not. True unless it is known to be safe. */
+/** Whether an expression may fail although its operands do not. True unless it is known to be safe. */
 function mayFail(expression: Expression, constants: Constants): boolean {
   if (foldToNanos(expression, constants) !== undefined) return false;
   switch (expression.kind) {
     case 'cast':
       return !isSafeCast(expression);
     case 'operation':
-      if (expression.operands.length > 2) return true;
+      if (expression.operands.length > 2 || expression.operator === 'subscript') return true;
       return expression.type.kind !== 'double' && !NEVER_FAIL.has(expression.operator);
     case 'call':
-      return true;
+      return expression.overload !== BUCKET;
     default:
       return false;
   }
@@ -117,20 +124,4 @@ function passesNull(expression: Expression, constants: Constants): boolean {
   return (
     expression.kind === 'column' || (isPassed && parts.every((part) => passesNull(part, constants)))
   );
-}
-
-/**
- * Returns the condition of a join with plain comparisons of doubles, in which NaN is NULL. With a
- * further test for NaN, DuckDB would try all pairs of rows for an outer join.
- */
-export function asJoinCondition(condition: Expression): Expression {
-  if (condition.kind === 'and') return mapOperands(condition, asJoinCondition);
-  if (condition.kind !== 'operation' || condition.operands[0]?.type.kind !== 'double')
-    return condition;
-  const { operator, overload } = condition;
-  if (!/^(=|[<>]=?)$/.test(operator)) return condition;
-  const lower = sql(
-    (sides) => `(${sides.map((x) => `nullif(${x}, ${NAN})`).join(` ${operator} `)})`,
-  );
-  return { ...condition, overload: { ...overload, lower } };
 }

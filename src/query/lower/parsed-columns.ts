@@ -25,11 +25,9 @@ export class ParsedColumns {
     });
   }
 
-  /** Takes the SQL of the column's expression. */
-  textOf({ column, expression }: ComputedColumn, text: string): string {
-    const isKept =
-      this.#isEnabled && this.#filtered.has(column.id) && anyWithin(expression, parses);
-    return isKept ? `(CASE WHEN random() < 2 THEN ${text} END)` : text;
+  /** Whether the column is to be made volatile (evaluation-order.ts). */
+  pins({ column, expression }: ComputedColumn): boolean {
+    return this.#isEnabled && this.#filtered.has(column.id) && anyWithin(expression, parses);
   }
 }
 

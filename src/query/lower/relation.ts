@@ -13,10 +13,12 @@ import { assertNever } from '../../base/assert.ts';
 import { scanSlot } from '../../base/sql-template.ts';
 import type { Constants } from '../analyse/functions/overload.ts';
 import { fieldText } from '../analyse/functions/sql-text.ts';
+import { isRandom } from '../analyse/random-operands.ts';
 import { anyWithin, operandsOf, subqueryOf } from '../analyse/tree.ts';
 import type {
   Column,
   ColumnId,
+  ComputedColumn,
   Expression,
   Relation,
   RelationOf,
@@ -33,8 +35,10 @@ import {
 } from '../plan/api.ts';
 import { asofConditionText } from './asof-condition.ts';
 import { aggregateText, directionText, windowText } from './calls.ts';
+import { type EvaluationOrder, excludesRows, opaqueText, pinnedText } from './evaluation-order.ts';
 import { type ExpressionContext, expressionText } from './expression.ts';
-import { asJoinCondition, holdsFailingConstant } from './guards.ts';
+import { holdsFailingConstant } from './guards.ts';
+import { asJoinCondition, joinConditionText, joiningConjuncts } from './join-condition.ts';
 import { ParsedColumns } from './parsed-columns.ts';
 import { passCondition, passesText } from './passes.ts';
 import {
@@ -61,6 +65,7 @@ const JOINS = { inner: 'JOIN', left: 'LEFT JOIN', right: 'RIGHT JOIN', full: 'FU
 export class RelationLowering {
   readonly #context: ExpressionContext;
   readonly #parsed: ParsedColumns;
+  readonly #order: EvaluationOrder;
   #names = 0;
   /** The number of sub-queries and lateral joins around the current relation. */
   #depth = 0;
@@ -69,7 +74,12 @@ export class RelationLowering {
   /** The input of the pass that is being lowered, and the condition that selects its rows. */
   #pass: { readonly input: Relation; readonly condition: string } | undefined;
 
-  constructor({ nowNanos, fastPaths }: PlanContext, passes?: PlannedPasses) {
+  constructor(
+    { nowNanos, fastPaths }: PlanContext,
+    order: EvaluationOrder,
+    passes?: PlannedPasses,
+  ) {
+    this.#order = order;
     this.#passes = passes;
     this.#parsed = new ParsedColumns(fastPaths);
     this.#context = {
@@ -133,15 +143,8 @@ export class RelationLowering {
         return this.#cteScan(relation);
       case 'with':
         return this.#with(relation);
-      case 'filter': {
-        this.#parsed.noteCondition(relation.condition);
-        const input = this.#fresh(this.#select(relation.input), isPlainStar);
-        const { select, texts } = this.#texts(
-          input,
-          conjunctsOf(relation.condition).map(asCondition),
-        );
-        return { ...select, where: [...select.where, ...texts] };
-      }
+      case 'filter':
+        return this.#filter(relation);
       case 'project':
         return this.#columns(this.#select(relation.input), relation.columns.map(nameOf));
       case 'extend': {
@@ -149,7 +152,9 @@ export class RelationLowering {
         const input = this.#fresh(this.#select(relation.input), isPlainStar);
         const expressions = additions.map(({ expression }) => expression);
         const { select, texts } = this.#texts(input, expressions);
-        const once = texts.map((text, at) => this.#parsed.textOf(additions[at]!, text));
+        const isPinned = (each: ComputedColumn) =>
+          this.#parsed.pins(each) || this.#order.pinsColumn(each, relation.input);
+        const once = texts.map((text, at) => (isPinned(additions[at]!) ? pinnedText(text) : text));
         return { ...select, items: itemsOf(additions, once) };
       }
       case 'aggregate':
@@ -157,7 +162,7 @@ export class RelationLowering {
       case 'window': {
         const input = this.#fresh(this.#select(relation.input), isPlainStar);
         const { select, texts } = this.#over(input, (_, deep) =>
-          relation.calls.map((call) => windowText(call, deep)),
+          relation.calls.map((call) => windowText(call, deep, this.#order)),
         );
         return { ...select, items: itemsOf(relation.calls, texts) };
       }
@@ -253,6 +258,28 @@ export class RelationLowering {
 
   // --- relations ---
 
+  /** Pinned conjuncts become a column, which is computed for the rows that pass all others. */
+  #filter({ input, condition }: RelationOf<'filter'>): Select {
+    this.#parsed.noteCondition(condition);
+    const order = this.#order;
+    const all = conjunctsOf(condition).map(asCondition);
+    const hasOthers = all.length > 1 || excludesRows(input);
+    const waiting = all.filter((each) => order.pinsCondition(each, hasOthers));
+    const joining = joiningConjuncts(waiting.length > 0 ? all : [], input, order);
+    const pinned = new Set(waiting.filter((each) => !joining.includes(each)));
+    const early = all.filter((each) => !pinned.has(each));
+    const source = this.#fresh(this.#select(input), isPlainStar);
+    const { select, texts } = this.#texts(source, early);
+    const correlations = texts
+      .filter((_, at) => this.#depth > 0 && order.pinsCorrelation(early[at]!, input))
+      .map((text) => opaqueText([text]));
+    const filtered = { ...select, where: [...select.where, ...texts, ...correlations] };
+    if (pinned.size === 0) return filtered;
+    const late = this.#texts(filtered, [...pinned]);
+    const item = { name: this.#name('u'), text: pinnedText(opaqueText(late.texts)) };
+    return { ...this.#wrapped({ ...late.select, items: [item] }), where: [item.name] };
+  }
+
   #values({ columns, rows }: RelationOf<'values'>): Select {
     const names = columns.map(nameOf);
     if (rows.flat().some((value) => isDeep(value, this.#context.constants))) {
@@ -285,7 +312,7 @@ export class RelationLowering {
   #aggregate(relation: RelationOf<'aggregate'>): Select {
     const input = this.#fresh(this.#select(relation.input), isPlainStar);
     const { select, texts } = this.#over(input, (_, deep) =>
-      relation.aggregates.map((call) => aggregateText(call, deep)),
+      relation.aggregates.map((call) => aggregateText(call, deep, this.#order)),
     );
     const items: Item[] = relation.keys.map((key) => ({ name: nameOf(key), text: nameOf(key) }));
     items.push(...itemsOf(relation.aggregates, texts));
@@ -305,8 +332,8 @@ export class RelationLowering {
   }
 
   #join(join: RelationOf<'join'>): string {
-    const { left, right } = join;
-    const condition = join.condition && asJoinCondition(join.condition);
+    const { left, right, condition } = join;
+    const on = () => joinConditionText(join, this.#order, (each) => this.#text(each));
     if (isUnnesting(join)) {
       const from = this.#fresh(this.#select(left), isPlainStar);
       return this.#wrapped(this.#unnest(join.right, from)).from;
@@ -314,19 +341,19 @@ export class RelationLowering {
     const leftText = this.#from(left);
     if (join.lateral) {
       const text = this.#within(() => selectText(this.#select(right)));
-      const on = condition === undefined ? 'true' : this.#text(condition);
-      return `${leftText} ${JOINS[join.type]} LATERAL (${text}) AS ${this.#name('t')} ON ${on}`;
+      return `${leftText} ${JOINS[join.type]} LATERAL (${text}) AS ${this.#name('t')} ON ${on()}`;
     }
     const isJoin = right.kind === 'join' && !isUnnesting(right);
     const rightText = isJoin ? `(${this.#from(right)})` : this.#from(right);
     if (condition === undefined && join.type === 'inner')
       return `${leftText} CROSS JOIN ${rightText}`;
     if (join.asof && condition) {
-      const nearest = asofConditionText(condition, (operand) => this.#text(operand));
+      const nearest = asofConditionText(asJoinCondition(condition), (operand) =>
+        this.#text(operand),
+      );
       return `${leftText} ASOF ${JOINS[join.type]} ${rightText} ON ${nearest}`;
     }
-    const on = condition === undefined ? 'true' : this.#text(condition);
-    return `${leftText} ${JOINS[join.type]} ${rightText} ON ${on}`;
+    return `${leftText} ${JOINS[join.type]} ${rightText} ON ${on()}`;
   }
 
   /**
@@ -414,11 +441,12 @@ function holdsSubquery(expression: Expression): boolean {
 
 /**
  * Whether a sub-query is inside a call, a cast, a TRY or an operation that computes with its value,
- * inside a CASE or COALESCE that is put into a lambda (guards.ts), or compared with another one.
+ * inside a CASE or COALESCE that is put into a lambda (guards.ts), or compared with another one or
+ * with a random value.
  */
 function isDeep(expression: Expression, constants: Constants): boolean {
   const { kind } = expression;
-  if (kind === 'quantified') return holdsSubquery(expression.value);
+  if (kind === 'quantified') return holdsSubquery(expression.value) || isRandom(expression.value);
   const computes =
     kind === 'call' ||
     kind === 'cast' ||

@@ -74,7 +74,7 @@ function chooseRoot(tables: readonly ScannedTable[], choosing: Choosing): Rooted
   const rows = directRows && first && choices.rows(first, directRows);
   if (rows) return { logical, root: { kind: 'output', result: directRows.result, input: rows } };
   const aggregates: Aggregate[] = [];
-  for (const table of tables) {
+  for (const table of query.fastPaths.allows('kernels') ? tables : []) {
     const aggregate = aggregateIn(table, tables, choices, direct);
     if (aggregate !== undefined) aggregates.push(aggregate);
   }

@@ -3,13 +3,14 @@
  * computed. It is pure.
  */
 
-export { withBandJoins } from './band-joins.ts';
+export { BUCKET, withBandJoins } from './band-joins.ts';
 export { type PlannedBySeries, planBySeries } from './by-series/plan-by-series.ts';
 export type { DirectResult, DirectRows } from './direct.ts';
 export { foldToNanos } from './fold.ts';
 export { type Probe, probeOf } from './join-keys.ts';
 export { seriesFiltersOf } from './kernel-filter.ts';
 export type { PlannedKernel } from './kernel-rule.ts';
+export { operationOf } from './new-expressions.ts';
 export type { PlanContext } from './plan-context.ts';
 export { planQuery, planQueryInSteps, type QueryPlan, sqlPlan } from './plan-query.ts';
 export { conjunctsOf, isComparison } from './predicate.ts';

@@ -21,7 +21,7 @@ import { conjunctsOf } from './predicate.ts';
 import { scansOf } from './scan-plan.ts';
 import { bandsOf, type TimeBand } from './time-bands.ts';
 
-const [BUCKET] = scalars({
+export const [BUCKET] = scalars({
   'bucket(timestamp, bigint, bigint, bigint) -> bigint': {
     doc: 'The nth bucket after that of a shifted time. It counts microseconds, which cannot overflow.',
     lower: sql(

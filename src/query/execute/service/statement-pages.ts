@@ -7,7 +7,8 @@
  *     all others ─► objects fetched, exchanges run ─► admitted ─► in a query worker
  *
  * If an operator gives up, the statement is prepared again: with subplans that merge its groups in
- * partitions, and if it has had subplans or can have none, for one worker.
+ * partitions, and if it has had subplans or can have none, for one worker. It is also prepared
+ * again if it may have failed in a row that it excludes (early-failures.ts).
  *
  * A page in progress occupies a thread of the process's thread pool. More concurrent pages than
  * cores would only slow each other down and leave no threads for file I/O, so concurrency is
@@ -16,6 +17,7 @@
 
 import { assert, assertDefined } from '../../../base/assert.ts';
 import { ServiceError, validation } from '../../../base/errors.ts';
+import { type FastPath, FastPaths } from '../../../base/fast-paths.ts';
 import {
   QUERIES_RUNNING_PER_WORKER,
   QUERIES_STREAMING_MAX,
@@ -47,13 +49,20 @@ import type { RowsChange } from '../../statements/mutations/change-rows.ts';
 import { UnloadPages } from '../../statements/unload-pages.ts';
 import { handoverOf, PartPages } from '../../statements/unload-parts.ts';
 import type { PreparedQuery } from '../prepare/open-statement.ts';
+import type { PlannedQuery } from '../prepare/plan-statement.ts';
 import type { PreparedStatement } from '../prepare/prepare-statement.ts';
 import { InPlaceRun } from '../run/in-place-run.ts';
 import type { RunningThread } from '../run/thread-run.ts';
 import { Analysis } from './analysis.ts';
+import { withoutEarlyFailures } from './early-failures.ts';
 import { FallbackPages } from './fallback-pages.ts';
 import { type ExchangeResults, runExchanges } from './run-exchanges.ts';
-import type { PreparerOptions, StatementPreparer, StatementRequest } from './statement-preparer.ts';
+import type {
+  PreparerOptions,
+  Reopening,
+  StatementPreparer,
+  StatementRequest,
+} from './statement-preparer.ts';
 
 export interface StatementPagesOptions extends CommandDeps, PreparerOptions {
   readonly buckets?: BucketsOf;
@@ -128,7 +137,7 @@ export class StatementPages {
       return commandPages(prepared, { ...context, execute }, this.#options);
     }
     const analysis = prepared.analyzed && new Analysis(prepared.analyzed, this.#options.clock);
-    const rows = this.#rowsOf(prepared, { request, analysis, hasGivenUp: false });
+    const rows = this.#retriedRowsOf(prepared, { request, analysis, hasGivenUp: false });
     if (analysis === undefined) return this.#resultOf(rows, prepared, context);
     return analysis.reportOn(this.#resultOf(analysis.watching(rows), prepared, context));
   }
@@ -166,6 +175,23 @@ export class StatementPages {
     const { queryId, request } = context;
     const buckets = assertDefined(this.#options.buckets, 'buckets')(request.caller.accountId);
     return new UnloadPages(rows, { unload, columns: query.columns, queryId, buckets });
+  }
+
+  /** `disabled` are the fast paths that earlier failures have ruled out. */
+  #retriedRowsOf(
+    prepared: PreparedQuery,
+    running: Running,
+    disabled: readonly FastPath[] = [],
+  ): PageSource {
+    const { planned } = prepared;
+    return withoutEarlyFailures(this.#rowsOf(prepared, running), prepared, disabled, (paths) => {
+      const fastPaths = new FastPaths([...planned.fastPaths.disabled, ...paths]);
+      return new FetchedPages(async (signal) => {
+        const options = { signal, hasManyGroups: false, isAlone: false };
+        const next = await this.#reopen({ ...planned, fastPaths }, running, options);
+        return next instanceof FixedPages ? next : this.#retriedRowsOf(next, running, paths);
+      });
+    });
   }
 
   #rowsOf(prepared: PreparedQuery, running: Running): PageSource {
@@ -221,14 +247,18 @@ export class StatementPages {
 
   /** Resolves with the pages of another plan. The first one has released its snapshot. */
   async #again({ planned, physical }: PreparedQuery, running: Running, signal: AbortSignal) {
-    const { request, analysis, hasGivenUp } = running;
     const isAlone = exchangesOf(physical).some(({ fragments }) => fragments[0]?.kind === 'subplan');
-    assert(isAlone || !hasGivenUp, 'a plan for one worker does not give up');
-    const next = await this.#options.preparer.reopen(planned, request, { signal, isAlone });
+    assert(isAlone || !running.hasGivenUp, 'a plan for one worker does not give up');
+    const next = await this.#reopen(planned, running, { signal, hasManyGroups: true, isAlone });
+    return next instanceof FixedPages ? next : this.#rowsOf(next, { ...running, hasGivenUp: true });
+  }
+
+  async #reopen(planned: PlannedQuery, { request, analysis }: Running, options: Reopening) {
+    const next = await this.#options.preparer.reopen(planned, request, options);
     if (next.kind === 'fixed') return new FixedPages(next.result);
     assert(next.kind === 'query', 'a query stays one');
     if (next.analyzed !== undefined) analysis?.restart(next.analyzed);
-    return this.#rowsOf(next, { request, analysis, hasGivenUp: true });
+    return next;
   }
 
   /** Each page is admitted separately. The queueing time of the first page is limited. */

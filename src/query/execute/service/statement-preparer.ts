@@ -105,6 +105,15 @@ export interface StatementRequest {
   readonly serverStep?: { readonly table: TableId; readonly replacement?: ViewReplacement };
 }
 
+/** How a statement is prepared for another attempt. */
+export interface Reopening {
+  readonly signal: AbortSignal;
+  /** Whether an operator has given up. */
+  readonly hasManyGroups: boolean;
+  /** Whether no other process may take part. */
+  readonly isAlone: boolean;
+}
+
 export class StatementPreparer {
   readonly planCache = new PlanCache();
   readonly #options: PreparerOptions;
@@ -163,15 +172,15 @@ export class StatementPreparer {
     return await this.#long.run(validateInSteps(sql, deps, options), caller.accountId);
   }
 
-  /** Chooses another plan after an operator has given up, with `isAlone` for one thread. */
+  /** Takes another snapshot, and chooses another physical plan. */
   async reopen(
     planned: PlannedQuery,
     request: StatementRequest,
-    { signal, isAlone }: { readonly signal: AbortSignal; readonly isAlone: boolean },
+    { signal, hasManyGroups, isAlone }: Reopening,
   ): Promise<PreparedStatement> {
     const { sharing, ...deps } = this.#depsFor(request, () => signal, true, undefined);
     const shared = sharing && !isAlone && { sharing };
-    return await this.#run(request, { ...deps, ...shared, hasManyGroups: true }, planned);
+    return await this.#run(request, { ...deps, ...shared, hasManyGroups }, planned);
   }
 
   #depsFor(

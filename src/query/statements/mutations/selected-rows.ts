@@ -111,7 +111,9 @@ export function selectedRows(
   }));
   const query = { relation: change.rows, columns, lastColumn: position.id };
   // SQL has to read the rows, as only it knows their positions in the file.
-  const context = { nowNanos, fastPaths: new FastPaths([...fastPaths.disabled, 'kernels']) };
+  // Unlike a query, a mutation does not run again if an expression fails in an excluded row.
+  const disabled = [...fastPaths.disabled, 'kernels', 'early_evaluation'] as const;
+  const context = { nowNanos, fastPaths: new FastPaths(disabled) };
   const plan = planQuery(query, context);
   const sql = lowerQuery({ ...plan, outputs: [position, ...plan.outputs] }, context);
   // At the earliest possible time, no row has expired yet.
