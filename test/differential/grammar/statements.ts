@@ -16,7 +16,9 @@ import {
   type Term,
 } from './context.ts';
 import { correlatedQuery } from './correlated.ts';
+import { excludedRowsQuery } from './excluded-rows.ts';
 import { Expressions } from './expressions.ts';
+import { rangeJoinQuery, unusedJoinQuery } from './joins.ts';
 import { lastRowsQuery } from './last-rows.ts';
 import { TABLE, TABLE_COLUMNS } from './table.ts';
 import { asofSource, filledQuery, interpolatedQuery } from './time-series.ts';
@@ -88,6 +90,10 @@ class Statements {
       [1, () => this.#constants()],
       [this.#context.sqlWeight(12), () => windowQuery(this.#context)],
       [this.#context.ownWeight(this.#context.sqlWeight(16)), () => correlatedQuery(this.#context)],
+      [this.#context.sqlWeight(depth > 1 ? 8 : 0), () => rangeJoinQuery(this.#context)],
+      [this.#context.sqlWeight(4 * nested), () => unusedJoinQuery(this.#context)],
+      // Trino computes some expressions for rows that it excludes later.
+      [this.#context.ownWeight(5 * nested), () => excludedRowsQuery(this.#context)],
     ]);
   }
 
