@@ -5,7 +5,7 @@
  *                comparison with it is false, except `<>`, which is true. The further test is
  *                not needed if a side is a number literal. It repeats the operands, which are then
  *                computed twice: if a lambda bound them to names, DuckDB could not join by the
- *                equation.
+ *                equation. Random operands are bound all the same.
  *   zeros        0 equals -0, but the bloom filters of Parquet files tell them apart.
  *   NULL inside  an array or a row is a value like any other for DuckDB. Here `=` compares part by
  *                part: it is false if any pair differs, else NULL if any part is NULL. Ordering
@@ -20,6 +20,7 @@ import {
   boundBoth,
   freshName,
   isNumberText,
+  isRandomText,
   raise,
   writtenNumber,
 } from './sql-text.ts';
@@ -37,7 +38,7 @@ export const unequalTo: SqlTextOf = ([a = '', b = ''], types) => {
   if (type.kind !== 'double' || isNumberText(a) || isNumberText(b)) return plain;
   const different = (x: string, y: string) =>
     `(${x} <> ${y} OR (isnan(${x}) AND ${y} IS NOT NULL))`;
-  return Math.max(a.length, b.length) <= REPEATED_LENGTH_MAX
+  return Math.max(a.length, b.length) <= REPEATED_LENGTH_MAX && ![a, b].some(isRandomText)
     ? different(a, b)
     : boundBoth(a, b, different);
 };
@@ -69,7 +70,7 @@ function withoutNaN(a: string, sign: string, b: string, tested: 'left' | 'right'
     return `(${x} ${sign} ${y} AND (NOT isnan(${own})${missing}))`;
   };
   const isLong = (tested === 'left' ? a : b).length > REPEATED_LENGTH_MAX;
-  return isLong ? boundBoth(a, b, compare) : compare(a, b);
+  return isLong || [a, b].some(isRandomText) ? boundBoth(a, b, compare) : compare(a, b);
 }
 
 /** `a = b`, for operands of this type. */

@@ -1,6 +1,7 @@
 /**
  * No lowering writes an argument twice. Otherwise the SQL of nested calls would grow exponentially,
- * and a statement of a few hundred characters would become one of megabytes.
+ * and a statement of a few hundred characters would become one of megabytes. Nor does any put an
+ * argument into a lambda, where a random one would be drawn again for each element.
  */
 import { describe, expect, test } from 'vitest';
 import { BIGINT, DOUBLE, INTEGER, type SqlType, VARCHAR } from '../types.ts';
@@ -15,7 +16,7 @@ const FILL = '_'.repeat(100);
 
 const CANDIDATES: readonly SqlType[] = [INTEGER, BIGINT, DOUBLE, VARCHAR];
 
-/** How often the SQL of the lowering contains each argument. */
+/** How often the SQL of the lowering may evaluate each argument. */
 function repetitions(overload: FunctionOverload, variable: SqlType): readonly number[] | undefined {
   const { lower } = overload;
   if (lower.kind !== 'sql') return undefined;
@@ -40,7 +41,22 @@ function repetitions(overload: FunctionOverload, variable: SqlType): readonly nu
     { arguments: resolution.arguments, result: resolution.result },
     { nowNanos: 0n },
   );
-  return types.map((_, at) => text.split(`${MARK}${at}${FILL}`).length - 1);
+  return types.map((type, at) => {
+    const [before = '', ...rest] = text.split(`${MARK}${at}${FILL}`);
+    const isPerElement = type.kind !== 'function' && rest.length > 0 && endsInLoop(before);
+    return isPerElement ? Infinity : rest.length;
+  });
+}
+
+/** Whether the text ends inside a lambda, other than one that binds a single value. */
+function endsInLoop(text: string): boolean {
+  const brackets = [false];
+  for (const [token] of text.matchAll(/'[^']*'|\blambda (?!bound_)[^:]*|[()[\]{},]/g)) {
+    if ('([{'.includes(token)) brackets.push(false);
+    else if (')]}'.includes(token)) brackets.pop();
+    else if (!token.startsWith("'")) brackets[brackets.length - 1] = token !== ',';
+  }
+  return brackets.includes(true);
 }
 
 function lambdaText(parameterCount: number, at: number): string {
@@ -54,7 +70,7 @@ const overloads = documentedFunctions()
 
 describe('the lowering of a function', () => {
   test.each(overloads.map((overload) => [`${overload.name}${overload.signature}`, overload]))(
-    '%s writes no argument twice',
+    '%s evaluates no argument twice',
     (_, overload) => {
       const variable = CANDIDATES.find((type) => repetitions(overload as FunctionOverload, type));
       if (variable === undefined) return;

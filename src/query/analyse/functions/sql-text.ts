@@ -33,7 +33,16 @@ const REPEATED_LENGTH_MAX = 80;
 
 /** Whether an expression may be repeated. */
 export function isCheap(text: string): boolean {
-  return text.length <= REPEATED_LENGTH_MAX && !/\b(try_)?fn_|\blambda\b|random\(/.test(text);
+  return (
+    text.length <= REPEATED_LENGTH_MAX &&
+    !/\b(try_)?fn_|\blambda\b/.test(text) &&
+    !isRandomText(text)
+  );
+}
+
+/** Whether two copies of an expression may have different values. */
+export function isRandomText(text: string): boolean {
+  return text.includes('random(');
 }
 
 /**
