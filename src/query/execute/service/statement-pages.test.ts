@@ -2,6 +2,7 @@
 
 import { once } from 'node:events';
 import { expect, it } from 'vitest';
+import { FastPaths } from '../../../base/fast-paths.ts';
 import { systemClock } from '../../../host/clock.ts';
 import { nextTurn } from '../../../host/timers.ts';
 import { StatementPages } from './statement-pages.ts';
@@ -24,7 +25,7 @@ it('a statement fails as soon as an object cannot be fetched, and stops its frag
   const exchange = { kind: 'exchange', to: 'processes', fragments: [{}] };
   const prepared = {
     kind: 'query',
-    planned: {},
+    planned: { fastPaths: new FastPaths() },
     physical: { root: { kind: 'output', input: { kind: 'scan', gathered: [exchange] } } },
     fetch: () => Promise.reject(new Error('503 SlowDown')),
     release: () => void happened.push('released'),

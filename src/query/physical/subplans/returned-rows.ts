@@ -103,6 +103,8 @@ export function sqlOverRows(
   const root =
     planned && sqlOver({ aggregates: [], promql: [] }, planned, choices, resources)?.root;
   if (root?.kind !== 'sql' || typeof root.text === 'string') return undefined;
+  // The statement runs again if this piece fails in a row that it excludes.
+  if (fastPaths.used.has('early_evaluation')) query.fastPaths.recordUse('early_evaluation');
   const casts = columns.map((column) => `${typedValue(column)} AS ${columnName(column.id)}`);
   const rows = sqlTemplate(`(SELECT ${casts.join(', ')} FROM ${scanSlot(union.scanId)})`);
   const text = withRelations(root.text, new Map([[union.scanId, rows]]));
