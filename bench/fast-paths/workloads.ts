@@ -44,6 +44,25 @@ const OTHER_QUERIES = [
   `SELECT * FROM promql($, 'max by (site) (avg_over_time(reading_level[5m]))', ${LAST_HOUR})`,
 ];
 
+/** A fiftieth of the rows, at times that differ between sensors, each with the end of a period. */
+const PERIODS = `(SELECT id, level, began, began + 1s * (1 + level % 3) AS ended FROM (
+  SELECT *, time + 60ms * CAST(substr(id, 2) AS bigint) AS began FROM $ WHERE site = 's1'))`;
+const IN_PERIOD = 'b.began BETWEEN a.began AND a.ended + 5s';
+const DIFFERENT = 'b.id <> a.id AND abs(a.level - b.level) > 30';
+const OWNERS = '(SELECT id, max(site) AS site FROM $ GROUP BY id)';
+const JOIN_QUERIES = [
+  `SELECT count(*) FROM ${PERIODS} a JOIN ${PERIODS} b ON ${IN_PERIOD} AND ${DIFFERENT}`,
+  `SELECT count(b.id) FROM ${PERIODS} a LEFT JOIN ${PERIODS} b ON ${IN_PERIOD}`,
+  `SELECT count(b.id) FROM ${PERIODS} a LEFT JOIN ${PERIODS} b ON ${IN_PERIOD} AND ${DIFFERENT}`,
+  `SELECT count(b.id) FROM ${PERIODS} a FULL JOIN ${PERIODS} b ON ${IN_PERIOD} AND ${DIFFERENT}`,
+  `SELECT count(*) FROM ${PERIODS} a LEFT JOIN ${PERIODS} b ON ${IN_PERIOD} WHERE b.began IS NULL`,
+  `SELECT count(b.id) FROM $ a LEFT JOIN $ b
+    ON a.id = b.id AND b.time BETWEEN a.time - 1m AND a.time AND b.level > a.level`,
+  'SELECT count(*) FROM $ a LEFT JOIN $ b ON a.id = b.id AND a.time = b.time + 1m WHERE b.id IS NULL',
+  `SELECT o.site, sum(sin(level)) FROM $ s JOIN ${OWNERS} o ON s.id = o.id GROUP BY 1`,
+  `SELECT DISTINCT s.site FROM $ s LEFT JOIN ${OWNERS} o ON s.id = o.id`,
+];
+
 export const WORKLOADS: Readonly<Record<string, (size: Size) => AblatedWorkload>> = {
   dashboards({ rows }) {
     const scope = { hosts: HOSTS, hours: Math.ceil(rows / rowCount({ hosts: HOSTS, hours: 1 })) };
@@ -68,24 +87,28 @@ export const WORKLOADS: Readonly<Record<string, (size: Size) => AblatedWorkload>
     };
   },
   /** Statements for the paths that the other workloads never take. */
-  others({ rows }) {
-    const minutes = Math.ceil(rows / SENSORS);
-    const hours = Math.ceil(minutes / 60);
-    const write = (tessera: Tessera, from: number, until: number) =>
-      tessera.loadLines('sensors', sensorLines(from, until, minutes));
-    return {
-      hours,
-      queries: OTHER_QUERIES.map((sql) => sql.replaceAll('$', 'bench.sensors')),
-      async load(tessera) {
-        await tessera.createTable('sensors', hours + 24);
-        await write(tessera, 0, SENSORS);
-      },
-      lateLoads: [(tessera) => write(tessera, -2, 0), (tessera) => write(tessera, 0, 2)],
-    };
-  },
+  others: (size) => sensors(OTHER_QUERIES, size),
+  /** Joins that DuckDB computes: on ranges, for missing rows, and below a grouping. */
+  joins: (size) => sensors(JOIN_QUERIES, size),
   metrics: (size) => generated(metricWorkload, size),
   events: (size) => generated(eventWorkload, size),
 };
+
+function sensors(queries: readonly string[], { rows }: Size): AblatedWorkload {
+  const minutes = Math.ceil(rows / SENSORS);
+  const hours = Math.ceil(minutes / 60);
+  const write = (tessera: Tessera, from: number, until: number) =>
+    tessera.loadLines('sensors', sensorLines(from, until, minutes));
+  return {
+    hours,
+    queries: queries.map((sql) => sql.replaceAll('$', 'bench.sensors')),
+    async load(tessera) {
+      await tessera.createTable('sensors', hours + 24);
+      await write(tessera, 0, SENSORS);
+    },
+    lateLoads: [(tessera) => write(tessera, -2, 0), (tessera) => write(tessera, 0, 2)],
+  };
+}
 
 function* sensorLines(from: number, until: number, minutes: number): Generator<string> {
   const random = new Random(until + 1);

@@ -39,6 +39,8 @@ test.each([
   'SELECT n FROM (SELECT *, row_number() OVER (PARTITION BY host, region ORDER BY time) AS r FROM $table WHERE n % 70 BETWEEN 1 AND 50) WHERE r = 1',
   'SELECT time, r FROM (SELECT *, row_number() OVER (PARTITION BY host ORDER BY time DESC) AS r FROM $table WHERE n + counter >= 1 AND n + counter < 500) WHERE r <= 3',
   'SELECT count(*) FROM $table GROUP BY GROUPING SETS ((), ())',
+  "SELECT sum(CAST(s AS bigint)) FROM $table JOIN (VALUES ('9', 'x'), ('10', 'y')) o (k, g) ON s = k GROUP BY g",
+  "SELECT sum(v) FROM (SELECT CAST(s AS bigint) AS v FROM $table GROUP BY s HAVING reverse(max(s)) = '01') WHERE v > 0",
 ])('%s', expectSameEverywhere);
 
 test.each([

@@ -68,7 +68,7 @@ export class EvaluationOrder {
    * computes the sub-query for all values of its own rows, including those that no outer row has.
    */
   pinsCorrelation(conjunct: Expression, input: Relation): boolean {
-    if (!this.#canFail || conjunct.kind !== 'operation') return false;
+    if (!this.#canFail || conjunct.kind !== 'operation' || isRandom(conjunct)) return false;
     const own = columnsMadeIn(input);
     const isOuter = (each: Expression) => each.kind === 'column' && !own.has(each.column);
     return conjunct.operator === '=' && conjunct.operands.some(isOuter) && this.#isStrict();
