@@ -9,8 +9,8 @@ import { assertDefined } from '../../base/assert.ts';
 import type { Analysis } from './analysis.ts';
 import type { CallCollector } from './call-collector.ts';
 import { columnExpression } from './environment.ts';
+import type { Location } from './errors.ts';
 import { SPECIAL, scalars } from './functions/define.ts';
-import type { Grouped, Written } from './grouping.ts';
 import {
   anyWithin,
   expressionsOf,
@@ -63,7 +63,14 @@ export function withOperand(
 }
 
 /** An expression of a SELECT, with its position and text for errors. */
-type Part = Written & { readonly expression: Expression };
+interface Part {
+  readonly expression: Expression;
+  readonly at: Location;
+  readonly text: string;
+}
+
+/** Rewrites an expression for the columns that remain after the grouping. */
+type Regroup = (expression: Expression, written: Part) => Expression;
 
 interface SelectParts {
   readonly parts: readonly Part[];
@@ -78,18 +85,18 @@ interface SelectParts {
  */
 export class SharedRandoms {
   readonly #columns = new Map<Expression, Expression>();
-  readonly #regroup: Grouped['regroup'];
+  readonly #regroup: Regroup;
   #pending: (Part & ComputedColumn)[] = [];
 
   /** `regroup` is absent if the SELECT does not group. */
   constructor(
     { parts, calls, keys = [] }: SelectParts,
     analysis: Analysis,
-    regroup: Grouped['regroup'] = (expression) => expression,
+    regroup: Regroup = (expression) => expression,
   ) {
     this.#regroup = regroup;
-    const seen = new Map<Expression, Written>();
-    const visit = (expression: Expression, written: Written): void => {
+    const seen = new Map<Expression, Part>();
+    const visit = (expression: Expression, written: Part): void => {
       if (this.#columns.has(expression) || !isRandom(expression)) return;
       const first = seen.get(expression);
       if (first === undefined) {

@@ -20,7 +20,7 @@ import {
 } from '../analyse/functions/comparison.ts';
 import { type Constants, constantsFor, type SqlTextOf } from '../analyse/functions/overload.ts';
 import { withMemoryCheckEach, withMemoryCheckFor } from '../analyse/functions/sizes.ts';
-import { applyLambda, bound, fieldText } from '../analyse/functions/sql-text.ts';
+import { applyLambda, boundAll, fieldText } from '../analyse/functions/sql-text.ts';
 import { isRandom, WITH_VALUE } from '../analyse/random-operands.ts';
 import type { Column, Comparison, Expression, ExpressionOf, Relation } from '../analyse/typed.ts';
 import { BOOLEAN, physicalFieldNames, physicalType } from '../analyse/types.ts';
@@ -75,7 +75,7 @@ function textOf(expression: Expression, context: ExpressionContext): string {
       return literalText(null, expression.type);
     case 'call':
       return (
-        withValueText(expression, text) ??
+        withValueText(expression, context) ??
         addedUpText(expression, text, context.fastPaths) ??
         callText(expression, expression.arguments, context)
       );
@@ -126,14 +126,23 @@ function textOf(expression: Expression, context: ExpressionContext): string {
 /** Returns undefined for any other call than that which binds a random operand to a name. */
 function withValueText(
   { overload, arguments: [value, lambda] }: ExpressionOf<'call'>,
-  text: (operand: Expression) => string,
+  context: ExpressionContext,
 ): string | undefined {
   if (overload !== WITH_VALUE || value === undefined || lambda?.kind !== 'lambda') return undefined;
+  const names = lambda.parameters.map(({ argument }) => argumentName(argument));
+  const values = [expressionText(value, context)];
+  // A lambda cannot contain a sub-query, so one that does not become a column is bound as well.
+  const hoist = (text: string): string => {
+    const column = context.hoist(text);
+    if (column !== text) return column;
+    const name = context.newName();
+    names.push(name);
+    values.push(text);
+    return name;
+  };
   // The body runs once for each row, so unlike that of other lambdas it may draw numbers in a TRY.
-  const parameters = lambda.parameters.map(({ argument }) => argumentName(argument));
-  const operand = text(value);
-  const body = `lambda ${parameters.join(', ')}: ${text(lambda.body)}`;
-  return bound(operand, (name) => applyLambda(body, [name]));
+  const body = expressionText(lambda.body, { ...context, hoist });
+  return boundAll(values, (bound) => applyLambda(`lambda ${names.join(', ')}: ${body}`, bound));
 }
 
 function arrayText(array: ExpressionOf<'array'>, elements: readonly string[]): string {

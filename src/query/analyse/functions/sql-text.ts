@@ -35,7 +35,7 @@ const REPEATED_LENGTH_MAX = 80;
 export function isCheap(text: string): boolean {
   return (
     text.length <= REPEATED_LENGTH_MAX &&
-    !/\b(try_)?fn_|\blambda\b/.test(text) &&
+    !/\b(try_)?fn_|\b(lambda|SELECT)\b/.test(text) &&
     !isRandomText(text)
   );
 }
