@@ -74,7 +74,7 @@ class Statements {
       [2, () => this.#newestCounts()],
       [8, () => this.#rows(this.#source(depth))],
       [2, () => this.#extremeRows()],
-      [3 * nested, () => this.#grouped(this.#semiJoined())],
+      [3 * nested, () => this.#semiJoinedGroups()],
       [6, () => lastRowsQuery(this.#context, TABLE, this.#where(this.#table, 50, 0))],
       [
         this.#context.ownWeight(3),
@@ -429,6 +429,16 @@ class Statements {
     const { list, ...scope } = this.#selectList([bin, { sql: 'count(*)', type: 'int' }], TABLE);
     const sql = `SELECT ${list} FROM ${this.#table.from} GROUP BY 1`;
     return this.#ordered({ ...scope, sql }, scope.columns[0]?.sql);
+  }
+
+  /** Few groupings above a random semi-join fit a kernel, so some have the plainest form. */
+  #semiJoinedGroups(): Query {
+    if (!this.#choices.chance(40)) return this.#grouped(this.#semiJoined());
+    const key: Term = { sql: this.#choices.pick(TABLE.series), type: 'string' };
+    const { list, ...scope } = this.#selectList([key, { sql: 'count(*)', type: 'int' }], TABLE);
+    const { from } = this.#table;
+    const strings = `SELECT s FROM ${from} WHERE lot < ${this.#context.varying([3, 8, 1])}`;
+    return { ...scope, sql: `SELECT ${list} FROM ${from} WHERE s IN (${strings}) GROUP BY 1` };
   }
 
   #rows(source: Source): Query {
