@@ -23,6 +23,7 @@ import { columnExpression, type Environment } from './environment.ts';
 import { analysisError, type Location, misplacedCall } from './errors.ts';
 import { analyseExpression } from './expression.ts';
 import { ordinalOf } from './ordering.ts';
+import { isRandom } from './random-operands.ts';
 import { resolveField, sameName } from './scope.ts';
 import type { SelectItem } from './select-items.ts';
 import { structuralKey } from './structural-key.ts';
@@ -77,10 +78,19 @@ export function group(options: GroupingOptions): GroupedRows {
   };
   const aggregates = [...options.aggregates];
   const values = new Map<string, Expression>();
-  const keyColumn = (expression: Expression): Column => {
-    const key = structuralKey(expression);
+  let { input } = options;
+  /** A key with a zone is computed twice below, so a random one becomes a column first. */
+  const drawnOnce = (expression: Expression): Expression => {
+    if (!isZoned(expression) || !isRandom(expression)) return expression;
+    const column = analysis.column(expression.type);
+    input = { kind: 'extend', input, additions: [{ column, expression }] };
+    return columnExpression(column);
+  };
+  const keyColumn = (written: Expression): Column => {
+    const key = structuralKey(written);
     const known = keys.get(key);
     if (known) return known;
+    const expression = drawnOnce(written);
     const plain = keyOf(expression, analysis);
     const column =
       plain.kind === 'column' ? { id: plain.column, type: plain.type } : computed(plain);
@@ -103,7 +113,6 @@ export function group(options: GroupingOptions): GroupedRows {
       return key.id;
     }),
   }));
-  const { input } = options;
   const relation: Relation = {
     kind: 'aggregate',
     input: additions.length === 0 ? input : { kind: 'extend', input, additions },

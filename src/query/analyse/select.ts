@@ -31,6 +31,7 @@ import { type Grouped, type GroupedRows, group, groupingSets, type Written } fro
 import { withoutRoundTrips } from './instants.ts';
 import { limited, ordinalOf, type Page, sortKey } from './ordering.ts';
 import { outerColumns, withOwnColumns } from './outer-columns.ts';
+import { SharedRandoms } from './random-operands.ts';
 import type { Field, Scope } from './scope.ts';
 import { namesOf, type SelectItem, selectItems } from './select-items.ts';
 import { structuralKey } from './structural-key.ts';
@@ -90,13 +91,18 @@ export function analyseSelect(options: SelectOptions): AnalysedRelation {
     const constants = fromEnvironment(context, source, 'FILL clause');
     grouped = filled({ fill, grouped: groups, sets, where: condition, scope, env: constants });
   }
-  const rewrite = (part: SelectExpression): Expression =>
-    grouped ? grouped.regroup(part.expression, part) : part.expression;
+  const randoms = new SharedRandoms(
+    { parts: [...items, parts.qualify ?? [], ...parts.order].flat(), calls, keys: sets?.flat() },
+    scope.analysis,
+    grouped?.regroup,
+  );
+  const rewrite = (part: SelectExpression): Expression => randoms.rewrite(part);
 
   let relation = grouped?.relation ?? filtered;
   if (parts.having) {
     relation = { kind: 'filter', input: relation, condition: rewrite(parts.having) };
   }
+  relation = randoms.addTo(relation, calls.windowColumns());
   if (calls.windows.length > 0) {
     const [first] = items;
     const written = { at: first?.at ?? select.at, text: first?.text ?? '' };
@@ -110,6 +116,7 @@ export function analyseSelect(options: SelectOptions): AnalysedRelation {
       ...withOwnColumns({ input: relation, calls: windowCalls }, scope, mapWindow),
     };
   }
+  relation = randoms.addTo(relation);
   if (parts.qualify) {
     relation = { kind: 'filter', input: relation, condition: rewrite(parts.qualify) };
   }
