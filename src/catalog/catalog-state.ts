@@ -61,7 +61,9 @@ export interface CatalogState extends SharedState {
   readonly accounts: PersistentMap<AccountKey, AccountEntry>;
   /** Whether the catalog has started to use per-account databases. */
   readonly areSeparate: boolean;
-  /** Releases with a lower RECORDS_FORMAT refuse this state; 0 if it has no mark (format-mark.ts). */
+  /**
+   * Releases with a lower RECORDS_FORMAT refuse this state; 0 if it has no mark (format-mark.ts).
+   */
   readonly markedFormat: number;
   /** Recent mutations, used to deduplicate retries. */
   readonly changes: readonly CompletedMutation[];

@@ -1,14 +1,16 @@
 /**
  * The mark that keeps an earlier release from opening data which it would misread
  * (server/compatibility.ts). Every release refuses to start on a record or a snapshot that it does
- * not know, so the mark is one of each:
+ * not know. The mark is therefore a new kind of record, and a new version for the snapshots that
+ * later replace that record:
  *
  *     RECORDS_FORMAT   release   record in the log              version of all later snapshots
- *     11               0.6.0     a `transaction`, even empty    13
+ *     11               0.6.0     any `transaction`              13
  *     12               0.7.0     `format-marked`, version 12    14
  *
- * Release 0.6.0 has to accept its own mark, which is therefore a record that it already knows.
- * Lower formats have no mark.
+ * Release 0.6.0 knows nothing of marks, but has to start on data that is marked for it. Its mark is
+ * an empty transaction, which changes nothing for it and which 0.5.0 refuses. Formats up to 10 have
+ * no mark, and rely on the versions of single records (record-versions.ts).
  */
 import type { CatalogState } from './catalog-state.ts';
 import { type CatalogRecord, TRANSACTION_FORMAT } from './records.ts';

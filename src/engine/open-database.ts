@@ -15,11 +15,12 @@
  *   grouping_sets                 This optimizer takes cubic time in the number of sets, and cannot
  *                                 be interrupted.
  *   join_elimination              This optimizer drops an outer join below DISTINCT if its columns
- *                                 are unused, although a window or a LIMIT in between sees its rows.
+ *                                 are unused, although a window or a LIMIT in between sees its
+ *                                 rows.
  *   outer_join_simplification     This optimizer turns `LEFT JOIN … WHERE x IS NULL` into an anti
  *                                 join, which returns wrong rows for some conditions.
- *   partial_aggregate_pushdown    This optimizer aggregates before a join, and so fails in rows that
- *                                 the join excludes. Our planner does the same where it pays.
+ *   partial_aggregate_pushdown    This optimizer aggregates before a join, and so fails in rows
+ *                                 that the join excludes. Our planner does the same where it pays.
  *   max_expression_depth          Our own limits on nesting apply first, with messages for users.
  *   autoinstall, autoload         No extension is ever downloaded.
  *   enable_external_access        SQL has no network, and only files in allowed_directories.

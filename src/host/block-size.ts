@@ -50,8 +50,8 @@ function deriveBlockBytes({ type, bsize, blocks }: BlockCounts, totalBytes: numb
   for (const bytes of [bsize, powerOfTwo]) {
     if (Math.abs(measured / bytes - 1) <= DRIFT_SHARE_MAX) return bytes;
   }
-  // `df` has failed or contradicts statfs. Too small a size throttles writes early, whereas too
-  // large a size lets the disk fill up.
+  // `df` has failed or contradicts statfs. On FUSE, where `bsize` is often too large, assume the
+  // usual size: that may throttle writes early, but does not let the disk fill up.
   return type === FUSE ? Math.min(bsize, USUAL_BLOCK_BYTES) : bsize;
 }
 

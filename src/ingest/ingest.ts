@@ -12,8 +12,9 @@
  * written to the tile that covers their time in the same way. They are counted for the magnetic
  * store, which they reach with that tile. As in Timestream, the response omits late records that
  * lose by the version rule: they are dropped and listed in the table's rejected-records reports
- * (late-losses.ts). Callers can request exact per-record outcomes instead (`WriteSettings.isReported`),
- * which is slower where rows overlap sealed ones (conflict-checker.ts).
+ * (late-losses.ts). Callers can request exact per-record outcomes instead
+ * (`WriteSettings.isReported`), which is slower where rows overlap sealed ones
+ * (conflict-checker.ts).
  *
  * In a cluster, each process stores the rows of its own tiles, and forwards the request to the
  * owners of the others (`OtherOwners`) until every record has been handled.
@@ -79,7 +80,9 @@ export interface IngestOptions {
   readonly clock: Clock;
   readonly registry?: Registry;
   readonly logger?: Pick<Logger, 'warn'>;
-  /** Without timers, responses are not delayed when memory is short, and no write waits for locks. */
+  /**
+   * Without timers, responses are not delayed when memory is short, and no write waits for locks.
+   */
   readonly timers?: Pick<Timers, 'sleep' | 'after'>;
   /**
    * Receives late records that lose by the version rule at once. Without it they are only counted.
@@ -320,7 +323,9 @@ export class Ingest {
     if (before !== undefined) this.#tables.set(table, before.renewed());
   }
 
-  /** Has the series of a table counted again for its limits, because some may have lost their rows. */
+  /**
+   * Has the series of a table counted again for its limits, because some may have lost their rows.
+   */
   #forgetSeries(table: TableId): void {
     const entry = this.#catalog.tableById(table);
     const owner = entry && this.#ownerOf(entry);

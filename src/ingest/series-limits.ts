@@ -1,13 +1,14 @@
 /**
  * Limits the active series of each metric and of each job in one table, so that one sender cannot
- * take the memory or the names of all others. Known series always pass.
+ * take the memory or the names of all others. Known series pass even if the limit is reached.
  *
  * A series is known if this process has admitted it, or if the table has a recent row of it. That
  * the process has not seen a series proves nothing, because it may have been written before a
  * restart or through another member. So the table's recent series are read:
  *
  *   - before the first write. Ingest replaces this object after a deletion, which repeats that.
- *   - before a series is rejected, unless a lasting flood has used up the time for reading.
+ *   - before a series is rejected. These reads may take only a tenth of the time, so during a long
+ *     flood the last one decides, and lacks the series that other members have admitted since.
  *
  * Nothing is rejected until a read has succeeded. Time is divided into periods of an hour, and a
  * series is forgotten when it has been silent for a whole one.
@@ -52,7 +53,10 @@ type Group = Map<number, number>;
 export class SeriesLimits {
   readonly #options: SeriesLimitsOptions;
   readonly #groups = new Map<string, Group>();
-  /** The cached series that have passed in this period. */
+  /**
+   * Decoders reuse one object for each series. Those that have passed in this period are not hashed
+   * again.
+   */
   #passed = new WeakSet<Series>();
   #period = 0;
   #schema: TableSchema;
@@ -92,7 +96,7 @@ export class SeriesLimits {
 
   /**
    * Returns the read that a write has to wait for before it is checked, if there is one. All writes
-   * wait for a read that is running, so that they keep their order.
+   * wait for a running read together, and for a limited time, so that they keep their order.
    */
   pendingRead(): Promise<void> | undefined {
     return this.#hasRead ? this.#awaitedRead : this.readAgain();
@@ -128,7 +132,9 @@ export class SeriesLimits {
   async #read(): Promise<void> {
     const { clock, read, onReadFailed } = this.#options;
     const startMs = clock.elapsedMs();
-    // The time that earlier reads have left unused allows a burst of them.
+    // Each read postpones the next by ten times its duration. Up to `savedMs` of idle time are set
+    // against that, which allows a burst of reads. After a failure, the pause is at least that
+    // long.
     const savedMs = SERIES_READ_BURST_MS / SERIES_READ_SHARE;
     this.#isReading = true;
     try {

@@ -1,6 +1,6 @@
 /**
- * Lists the series that have recent rows in a table or in its marker table. The table's limits on
- * series count these as known (ingest/series-limits.ts).
+ * Lists the series that have recent rows in a table, or in the companion table that holds its NaN
+ * samples and staleness markers. Limits on series count these as known (ingest/series-limits.ts).
  *
  * A table of metrics can have thousands of dimensions, of which each metric has a few. One query
  * over all of them would mostly produce NULLs, so each query reads only some measure names, and the
@@ -89,7 +89,7 @@ function queryOf(table: TableEntry, { measureNames, dimensionIds }: Selection, s
   const keys = names.map((name) => `, ${quotedName(name)}`).join('');
   const listed = measureNames.map(quotedText);
   const from = `FROM ${qualifiedName(table)}`;
-  // A lookup table shows no time and has one measure name, and all its rows count as recent.
+  // SQL has no columns for a lookup table's time and only measure name. All its rows are recent.
   if (schema.traits?.isLookup)
     return { names, sql: `SELECT DISTINCT now(), ${listed[0]}${values} ${from}` };
   const time = quotedName(schema.traits?.timeName ?? 'time');

@@ -2,8 +2,9 @@
  * Decides which earlier releases may still open the data, and makes all others refuse it.
  *
  * Each release has a RECORDS_FORMAT. The metadata is *marked* with the highest format that all
- * members support, by a record that releases with a lower one do not know. Nothing of a format is
- * written before its mark, so a release that can start on the data also reads it correctly.
+ * members support, by a record that releases with a lower one do not know. From format 11 on,
+ * nothing of a format is written before its mark, so a release that can start on the data can also
+ * read it.
  *
  * `--compatible-with` keeps a rollback possible. The process then counts as a member of that
  * release, so the mark waits, like everything else that waits for the end of a rolling upgrade.
@@ -31,7 +32,7 @@ const RELEASE_FORMATS: Readonly<Record<EarlierRelease, number>> = {
 /** How often a member checks whether the older members have been upgraded. */
 const MARK_POLL_MS = 1000;
 
-/** Reports the setting, and returns the RECORDS_FORMAT that this process admits to. */
+/** Reports the setting, and returns the RECORDS_FORMAT that this process advertises and writes. */
 export function announceRecordsFormat(
   { config, logger, registry }: ServerDeps,
   { state: { markedFormat } }: Catalog,

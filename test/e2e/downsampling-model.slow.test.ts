@@ -3,7 +3,8 @@
  * get the same samples: `whole` keeps them all and has no view, and `long` loses them to its views.
  *
  *     the table has all samples of a query    instant queries, SQL and remote read equal `whole`
- *     otherwise, and for range queries        they equal `whole`, or have a note, or fail with a remedy
+ *     otherwise, and for range queries        they equal `whole`, or have a note, or fail with a
+ *     remedy
  *
  * The samples lie in half hours that are whole days apart. The clock keeps its time of day, which
  * is chosen so that retention and expiry end in the middle of their bins.

@@ -3,15 +3,15 @@
  *
  * The clock counts milliseconds, and lines of one series and time are merged into one row. Requests
  * that arrive in the same millisecond therefore get consecutive microseconds, so that a reading
- * does not replace the one before it. A manual clock is not refined, because tests expect exactly
- * the time that they have set.
+ * does not replace the one before it. With a manual clock no microseconds are added, because tests
+ * expect exactly the time that they have set.
  */
 import type { Clock } from '../../host/clock.ts';
 
 export class RequestTimes {
   readonly #clock: Clock;
   #lastMs = 0;
-  /** The number of earlier requests in that millisecond. No process takes a thousand in one. */
+  /** The number of earlier requests in that millisecond, which is always far below a thousand. */
   #earlier = 0;
 
   constructor(clock: Clock) {

@@ -29,7 +29,8 @@ export async function hasLineWithoutTime(body: Uint8Array, encoding?: string): P
   }
   const tokens = new LineTokenizer(Buffer.from(lines.buffer, lines.byteOffset, lines.length));
   for (let yieldAt = BODY_BYTES_PER_TURN; tokens.at < lines.length; ) {
-    if (skipToTime(tokens) && tokens.word(1) === 0) return true;
+    const endsAfterFields = skipToTime(tokens) && tokens.word(1) === 0;
+    if (endsAfterFields) return true;
     tokens.at = tokens.lineEnd() + 1;
     if (tokens.at < yieldAt) continue;
     yieldAt = tokens.at + BODY_BYTES_PER_TURN;

@@ -209,8 +209,8 @@ export const RETRY_AGE_MS_MAX = 15 * 60_000;
 export const UNFINISHED_REQUESTS_MAX = 10_000;
 
 /**
- * How long writes wait while a table's recent series are read for its limits on series. Senders time
- * out after a few seconds. The read continues, and the writes are checked without it. @public
+ * How long writes wait while a table's recent series are read for its limits on series. Senders
+ * time out after a few seconds. The read continues, and the writes are checked without it. @public
  */
 export const SERIES_READ_WAIT_MS_MAX = 2000;
 /** The share of time in which a table's recent series are read while a flood lasts. */

@@ -19,7 +19,9 @@ interface LoadWriterOptions extends Omit<BatchWriterOptions, 'write'> {
   readonly backoff: Pick<Backoff, 'wait' | 'reset'>;
   /** Whether the memory store has capacity beyond the share reserved for clients. */
   readonly hasCapacity: () => boolean;
-  /** Whether batches of rows with keys may be written side by side, as in tables that do not append. */
+  /**
+   * Whether batches of rows with keys may be written side by side, as in tables that do not append.
+   */
   readonly mayReorder: boolean;
   /** Called per batch with the number of stored records, and how many of them were duplicates. */
   readonly onStored: (records: number, repeated: number) => void;

@@ -1,9 +1,10 @@
 /**
  * Orders the samples that a series of an append-only table has within one millisecond: by their
- * exact times, and then by their order of arrival. Each such sample has a rank of two numbers:
+ * exact times, and then by their order of arrival. An arrival is a 64-bit timestamp in a hidden
+ * column. Each sample gets a rank of two doubles, because one cannot hold all these bits:
  *
- *     major   its nanoseconds within the millisecond × 2³¹ + the high half of its arrival
- *     minor   the low half of its arrival
+ *     major   its nanoseconds within the millisecond × 2³¹ + the upper 32 bits of its arrival
+ *     minor   the lower 32 bits of its arrival
  */
 import { ARRIVAL_COLUMN_ID } from '../../base/hidden-columns.ts';
 import type { Samples } from '../samples.ts';
@@ -17,7 +18,7 @@ export interface Arrivals {
   cellOf(row: number): number;
 }
 
-/** Writes the ranks of a range of rows after the `count` that the samples have, if they need any. */
+/** Appends the ranks of a range of rows to the samples. Does nothing if these have no ranks. */
 export function copyRanks(
   times: Int32Array,
   arrivals: Arrivals | undefined,

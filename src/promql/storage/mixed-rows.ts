@@ -3,23 +3,31 @@
  * samples and markers of the same bins. A table has such samples if only a part of a bin has
  * expired, or if history has been written again after it had expired.
  *
- * A raw sample replaces a row of the same time that stands only for itself. The last row of a bin
- * is a span, which also stands for samples whose times are unknown:
+ * A view has up to two rows for a bin: its first sample, and its last. The last row is a *span* if
+ * it also stands for samples in between, whose number is known but whose times are not. A raw
+ * sample replaces any other row of the same time. For a span, it depends on the raw samples of its
+ * bin:
  *
- *     raw samples of the bin                              what is kept
- *     both ends, and as many as the view has counted      the raw samples
- *     both ends, and more                                 the raw samples, which may be inexact
- *     its last ones, and the bin was never backfilled     the span, or the samples if they fill it
- *     any others within the span                          both, which may be inexact
+ *     the table has                                         kept
+ *     samples at the times of both rows, and between them
+ *       - as many as the view has counted                   the raw samples
+ *       - more                                              the raw samples; inexact
+ *     only later samples, because the earlier ones have     the span, or the raw samples if none
+ *       expired, and the bin was never backfilled             within it is missing
+ *     any other samples within the span                     both; inexact
  *
- * A view leaves out NaN and infinities, so a span with such a marker within it is inexact too.
- * So is a row that a backfill replaces in an append-only table, where it may be a further sample.
+ * A view leaves out NaN and infinities, so a span within which the table has one is inexact too. In
+ * an append-only table, a backfilled sample with the time of a row may be a second sample instead
+ * of a copy, so that is inexact as well. `Samples.inexactSpans` collects all these times.
  */
 import { overlaps } from '../../base/intervals.ts';
 import type { Selection } from '../evaluate/steps.ts';
 import { ABSENT, type Samples } from '../samples.ts';
 
-/** In the lane `samples`, this marks a raw sample or a marker until its bin has been merged. */
+/**
+ * The third lane counts the samples that each row stands for. A raw sample or a marker has this
+ * count until its bin has been merged.
+ */
 export const UNMERGED = 0;
 const DROPPED = -1;
 
@@ -41,7 +49,7 @@ export function mergeRows(samples: Samples, selection: Selection, untilMs: numbe
   for (let row = 0; row < end; row++) {
     if (counts[row]! <= UNMERGED) continue;
     const ms = times[row]!;
-    // The first row of the bin is missing if no further window needs it.
+    // The reader may have dropped the bin's first row already, once no window needed it any more.
     const afterMs = Math.max(previousMs, Math.floor((ms - 1) / binMs) * binMs);
     const isBackfilled = overlaps(backfilled, [ms, ms + 1]);
     if (counts[row]! > 1) mergeSpan(samples, row, afterMs, isBackfilled);
@@ -71,7 +79,7 @@ function mergeSpan(samples: Samples, span: number, afterMs: number, isBackfilled
     else hasNonFinite = true;
     hasLast ||= times[row] === lastMs;
   }
-  // Besides the first row of the bin, a raw sample has its time.
+  // Two rows have the time at which the span begins: that of the view, and a raw sample.
   const hasFirst = times[from - 2] === afterMs && times[from - 1] === afterMs;
   if (hasLast && (hasFirst || !isBackfilled) && numbers >= counts[span]!) {
     if (numbers > counts[span]!) samples.inexactSpans.push([afterMs, lastMs]);
@@ -95,7 +103,9 @@ export function clipRows(samples: Samples, { fromMs, toMs }: Selection): boolean
   const isWanted = (afterMs: number, lastMs: number) => afterMs < toMs && fromMs < lastMs;
   const lacksSamples =
     inexactSpans.some((span) => isWanted(...span)) ||
-    lanes[2]?.subarray(0, count).some((n, row) => n > 1 && isWanted(times[row - 1]!, times[row]!));
+    lanes[2]
+      ?.subarray(0, count)
+      .some((n, row) => n > 1 && isWanted(times[row - 1] ?? -Infinity, times[row]!));
   if (times[0]! < fromMs || times[count - 1]! > toMs)
     samples.keep(0, (row) => fromMs <= times[row]! && times[row]! <= toMs);
   return lacksSamples === true;

@@ -10,7 +10,10 @@ import type { Column, Relation, RelationOf, SortKey } from './typed.ts';
 
 type Copied = Pick<Field, 'column' | 'arrival'>;
 
-/** Files are in the order of the query's ORDER BY, or else in that of its first appended time. */
+/**
+ * Files keep the order of the query's ORDER BY, even a descending one, because people read them.
+ * Without one, they are sorted by the first column that is the time of appended rows.
+ */
 export function sortedForFiles(relation: Relation, columns: readonly Copied[]): Relation {
   const time = columns.find(({ arrival }) => arrival !== undefined);
   if (time?.arrival === undefined) return relation;

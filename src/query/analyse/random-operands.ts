@@ -2,8 +2,9 @@
  * Makes sure that a random value which the statement writes once is computed once for each row.
  *
  * The analysis uses some operands several times, such as the value of NULLIF or a select item that
- * ORDER BY refers to by its name. Each use would draw its own number. So an operand that is repeated
- * within one expression is bound to a name, and one that several expressions share becomes a column.
+ * ORDER BY refers to by its name. Each use would draw its own number. So an operand that is
+ * repeated within one expression is bound to a name, and one that several expressions share becomes
+ * a column.
  */
 import { assertDefined } from '../../base/assert.ts';
 import type { Analysis } from './analysis.ts';
@@ -122,7 +123,7 @@ export class SharedRandoms {
     return this.#regroup(this.#replaced(part.expression), part);
   }
 
-  /** Adds the shared values that have not been added yet and need none of the `missing` columns. */
+  /** Adds the remaining shared values, except those that need a column which does not exist yet. */
   addTo(input: Relation, missing: ReadonlySet<ColumnId> = new Set()): Relation {
     const waits = ({ expression }: Part) =>
       anyWithin(expression, (each) => each.kind === 'column' && missing.has(each.column));

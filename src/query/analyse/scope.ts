@@ -32,7 +32,10 @@ export interface Field {
   readonly synonym?: string;
   /** One field of a table carries the columns that only their exact names refer to. */
   readonly hidden?: ReadonlyMap<string, Column>;
-  /** For a table's time, or a value that follows from it: the column that orders the rows in which it is equal. */
+  /**
+   * For a table's time, or a value that follows from it: the column that orders the rows in which
+   * it is equal.
+   */
   readonly arrival?: Column;
 }
 

@@ -1,9 +1,9 @@
 /**
  * Lowers a planned query to one SQL statement for DuckDB.
  *
- * The result is a template with a slot for each scan, which has the number of its ScanPlan. A scan's
- * columns have the names given in its plan. Result columns are named by position and hold values in
- * physical form (analyse/types.ts).
+ * The result is a template with a slot for each scan, which has the number of its ScanPlan. A
+ * scan's columns have the names given in its plan. Result columns are named by position and hold
+ * values in physical form (analyse/types.ts).
  */
 import { type SqlTemplate, sqlTemplate } from '../../base/sql-template.ts';
 import type { PlanContext, PlannedPasses, QueryPlan } from '../plan/api.ts';

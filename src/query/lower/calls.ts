@@ -46,8 +46,8 @@ export function windowText(
 }
 
 /**
- * A random operand becomes a column of the input. One call may consist of several of DuckDB's, which
- * must see the same value, and DuckDB fails if two windows have equal keys that are volatile.
+ * A random operand becomes a column of the input. One call may consist of several of DuckDB's,
+ * which must see the same value, and DuckDB fails if two windows have equal keys that are volatile.
  */
 function operandText(operand: Expression, context: ExpressionContext): string {
   const text = expressionText(operand, context);

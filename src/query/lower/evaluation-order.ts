@@ -5,11 +5,12 @@
  * of computed columns into it. That changes the outcome for two kinds of expression:
  *
  *   - A random condition would be drawn for other rows: `HAVING rand() < 0.5` for each row of a
- *     group, instead of once for the group. Such a condition is always pinned.
+ *     group, instead of once for the group. Such a condition is pinned, except in the ON of a
+ *     join that has no condition over both of its sides (join-condition.ts).
  *   - An expression that can fail, such as a cast, would also be computed for rows that the
  *     statement excludes. Pinning all of these would slow down queries in which nothing fails, so
- *     they are pinned only without the fast path `early_evaluation`. A query that fails with it runs
- *     again without it (execute/service/early-failures.ts).
+ *     they are pinned only if the fast path `early_evaluation` is disabled. A query that fails with
+ *     it runs again without it (execute/service/early-failures.ts).
  *
  * An expression is pinned by computing it as a column with a call of random(), because DuckDB moves
  * no condition below a volatile column that the condition uses.
@@ -28,7 +29,8 @@ export function pinnedText(text: string): string {
 
 /**
  * Returns SQL that is true if all conditions are, and which DuckDB does not take apart. Unlike a
- * bare AND in a select list, it evaluates each condition only for rows that passed the earlier ones.
+ * bare AND in a select list, it evaluates each condition only for rows that passed the earlier
+ * ones.
  */
 export function opaqueText(conditions: readonly string[], result = 'true'): string {
   return `(CASE WHEN ${conditions.join(' AND ')} THEN ${result} END)`;
@@ -49,7 +51,7 @@ export class EvaluationOrder {
     for (const relation of relations.toReversed()) this.#note(relation);
   }
 
-  /** Whether a conjunct of a filter or a join must wait for the rows that all others leave. */
+  /** Whether a conjunct of a filter or a join may see only the rows that pass all others. */
   pinsCondition(conjunct: Expression, hasOthers: boolean): boolean {
     return isRandom(conjunct) || (hasOthers && this.pinsFailing(conjunct));
   }

@@ -1,15 +1,15 @@
 /**
  * Lowers the condition of a join.
  *
- * DuckDB chooses the algorithm by the comparisons between the two sides: a hash join for an equality,
- * and otherwise a range join (IEJoin) for two inequalities. All other conjuncts are tested for the
- * pairs that the algorithm finds. Two kinds of conjunct are therefore written in a form that DuckDB
- * can only test for pairs, which leaves it the same algorithm:
+ * DuckDB chooses the algorithm by the comparisons between the two sides: a hash join for an
+ * equality, and otherwise a range join (IEJoin) for two inequalities. All other conjuncts are
+ * tested for the pairs that the algorithm finds. Two kinds of conjunct are therefore written in a
+ * form that DuckDB can only test for pairs, which leaves it the same algorithm:
  *
  *   - Conjuncts that must not be evaluated for the rows of one side alone (evaluation-order.ts).
- *   - In an outer join, all comparisons but the equalities and the first two inequalities. If DuckDB
- *     2.0.0 has a third comparison and any other conjunct in a range join, it marks the wrong rows as
- *     matched, and so pads the wrong rows with NULL.
+ *   - In an outer join, all comparisons but the equalities and the first two inequalities. If
+ *     DuckDB 2.0.0 has a third comparison and any other conjunct in a range join, it marks the
+ *     wrong rows as matched, and so pads the wrong rows with NULL.
  */
 import { sql } from '../analyse/functions/define.ts';
 import { NAN } from '../analyse/functions/sql-text.ts';
@@ -30,7 +30,8 @@ export function joinConditionText(
   const sides = new Sides(join);
   const all = conjunctsOf(join.condition);
   const driving = sides.driving(all, [], order);
-  // Repeating a conjunct over both sides keeps DuckDB from moving the pinned ones to one side.
+  // The pinned conjuncts get a copy of one that refers to both sides, so DuckDB cannot move them to
+  // one.
   const anchor = all.find((each) => sides.spans(each) && isRepeatable(each) && isEarly(each));
   function isEarly(conjunct: Expression): boolean {
     return driving.includes(conjunct) || !order.pinsCondition(conjunct, all.length > 1);
@@ -76,8 +77,8 @@ class Sides {
   }
 
   /**
-   * Whether the expression may refer to both sides. The tree does not tell on which side the columns
-   * of a kernel are, so they count for either.
+   * Whether the expression may refer to both sides. The tree does not tell on which side the
+   * columns are that an operator outside DuckDB computes, so they count for either.
    */
   spans(expression: Expression): boolean {
     const columns = columnsIn(expression);
@@ -107,7 +108,8 @@ class Sides {
 
   /**
    * Returns the conjuncts that the algorithm needs even if they would be pinned: the comparisons
-   * between the sides, unless one of the conjuncts or the `others` is an equality that is not pinned.
+   * between the sides, unless one of the conjuncts or the `others` is an equality that is not
+   * pinned.
    */
   driving(conjuncts: readonly Expression[], others: readonly Expression[], order: EvaluationOrder) {
     const isKey = (each: Expression) => this.isEquality(each) && !order.pinsCondition(each, true);
@@ -117,7 +119,7 @@ class Sides {
   }
 }
 
-/** Hides all conjuncts over both sides, but for equalities and the first two inequalities. */
+/** If there are two inequalities, hides all further conjuncts over both sides except equalities. */
 function withTwoRanges(conjuncts: readonly Expression[], sides: Sides) {
   const parts = conjuncts.flatMap(boundsOf);
   const ranges = parts.filter((each) => sides.isInequality(each)).slice(0, 2);
@@ -140,8 +142,8 @@ function isRepeatable(conjunct: Expression): boolean {
 }
 
 /**
- * Returns the condition of a join with plain comparisons of doubles, in which NaN is NULL. With a
- * further test for NaN, DuckDB would try all pairs of rows for an outer join.
+ * Returns the condition of a join with plain comparisons of doubles, in which NaN is NULL. With the
+ * usual call of isnan() beside a comparison, DuckDB would try all pairs of rows for an outer join.
  */
 export function asJoinCondition(condition: Expression): Expression {
   if (condition.kind === 'and') return mapOperands(condition, asJoinCondition);

@@ -2,8 +2,8 @@
  * Executes UNLOAD: runs the statement to completion, uploads finished files while the next ones are
  * written, and returns one row with their location.
  *
- *     s3://bucket/prefix/results/region=eu/<query>_<uuid>.parquet     one or more for each partition
- *     s3://bucket/prefix/<query>_<uuid>_metadata.json                 the columns
+ *     s3://bucket/prefix/results/region=eu/<query>_<uuid>.parquet     one or more for each
+ *     partition s3://bucket/prefix/<query>_<uuid>_metadata.json                 the columns
  *     s3://bucket/prefix/<query>_<uuid>_manifest.json                 the files; written last
  *
  * If the statement fails, files that were already uploaded stay in the bucket, as in Timestream.

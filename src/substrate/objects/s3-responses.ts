@@ -8,14 +8,17 @@
  *   404      an error code such as NoSuchKey or NoSuchBucket, which a response to HEAD cannot have
  *   200      a request id, an ETag, or the XML document that the request asks for
  *
- * Any other response with these statuses fails with UnverifiedResponse, which is retried.
+ * Any other response with these statuses fails with UnverifiedResponse, which is retried. After a
+ * HEAD, s3-requests.ts first asks with a GET whether the object is absent.
  */
 import { Readable } from 'node:stream';
 import type { S3Client } from '@aws-sdk/client-s3';
 
 const OK = 200;
 const NOT_FOUND = 404;
-/** The SDK's output for a successful request has at least one of these, unless it is a deletion. */
+/**
+ * The SDK's output after a 200 has at least one of these. A deletion gets the status 204 instead.
+ */
 const S3_MEMBERS = ['ETag', 'CopyObjectResult', 'UploadId', 'IsTruncated', 'KeyCount', 'Contents'];
 
 /** An output or an error of the SDK. */

@@ -1,7 +1,7 @@
 /**
- * Generates queries with an expression that fails for some rows, all of which a join, a condition or
- * a FILTER excludes first. Such a query must not fail, however early an engine would like to compute
- * the expression.
+ * Generates queries with an expression that fails for some rows, all of which a join, a condition
+ * or a FILTER excludes first. Such a query must not fail, however early an engine would like to
+ * compute the expression.
  */
 import type { Context, Term } from './context.ts';
 import { ints, selectOf } from './joins.ts';

@@ -1,6 +1,6 @@
 /**
- * Generates joins for which engines have special algorithms and rewrites: joins on ranges without an
- * equality, and outer joins of which only one side's columns are used.
+ * Generates joins for which engines have special algorithms and rewrites: joins on ranges without
+ * an equality, and outer joins of which only one side's columns are used.
  */
 import type { Context, Term } from './context.ts';
 import { sampledTable } from './table.ts';

@@ -1,11 +1,11 @@
 /**
  * Runs a query again if it may have failed in a row that it excludes.
  *
- * Some fast paths compute values before the joins and conditions that decide whether they are needed.
- * DuckDB evaluates a cast below a join (lower/evaluation-order.ts). Kernels and subplans add up
- * partial groups, which may overflow although they are dropped later, or cancel each other out.
- * Such a failure is not the query's, so the query runs again without these fast paths, and the
- * outcome of that run counts. This is possible only until the first page has been returned.
+ * Some fast paths compute values before the joins and conditions that decide whether they are
+ * needed. DuckDB evaluates a cast below a join (lower/evaluation-order.ts). Kernels and subplans
+ * add up partial groups, whose sums may overflow although the group is dropped later or its total
+ * fits. Such a failure is not the query's, so the query runs again without these fast paths, and
+ * the outcome of that run counts. This is possible only until the first page has been returned.
  */
 import type { FastPath } from '../../../base/fast-paths.ts';
 import { RunFailure } from '../../../operators/api.ts';
@@ -13,13 +13,13 @@ import type { Attempt, PageSource } from '../../results/pages.ts';
 import type { PreparedQuery } from '../prepare/open-statement.ts';
 import { FallbackPages } from './fallback-pages.ts';
 
-/** The message for a sum. That of an addition also names the operands. */
+/** The whole message for an overflow of sum(). That for `+` is longer, as it names the operands. */
 const SUM_OVERFLOW = 'bigint addition overflow';
 const PARTIAL_SUMS: readonly FastPath[] = ['kernels', 'subplans', 'remote_aggregation'];
 
 /**
- * `disabled` are the fast paths that earlier runs have ruled out. `again` gets these and at least one
- * more, so the number of runs is limited.
+ * `disabled` are the fast paths that earlier runs have ruled out. `again` gets these and at least
+ * one more, so the number of runs is limited.
  */
 export function withoutEarlyFailures(
   rows: PageSource,
@@ -27,7 +27,7 @@ export function withoutEarlyFailures(
   disabled: readonly FastPath[],
   again: (disabled: readonly FastPath[]) => PageSource,
 ): PageSource {
-  // Without SQL above them, all rows and groups that operators compute are part of the result.
+  // If DuckDB runs no part of the plan, here or in a subplan, no computed row or group is dropped.
   if (physical.root.kind !== 'sql' && !fastPaths.used.has('subplans')) return rows;
   let hasPage = false;
   let suspects: readonly FastPath[] = [];
