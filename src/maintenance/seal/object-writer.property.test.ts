@@ -205,8 +205,8 @@ test('the previous release decodes what was written', needs('zstd', 'history'), 
   execFileSync('git', ['archive', '--output', archive, ...sources], { cwd: ROOT });
   execFileSync('tar', ['-xf', archive, '-C', bench.directory]);
   await symlink(join(ROOT, 'node_modules'), `${bench.directory}/node_modules`);
-  const released = await import(`${bench.directory}/src/magnetic/object-columns.ts`);
-  const reader: Reader = { with: (path, use) => released.ObjectColumns.with(nodeDisk, path, use) };
+  const released = await import(`${bench.directory}/src/magnetic/object-reader.ts`);
+  const reader: Reader = released.ObjectReader;
   const property = fc.asyncProperty(anyColumns, async ({ make }) => {
     const columns = make();
     await expectDecoded(reader, await write(columns, { isRetiled: true }), columns);

@@ -19,7 +19,16 @@ const NOT_FOUND = 404;
 /**
  * The SDK's output after a 200 has at least one of these. A deletion gets the status 204 instead.
  */
-const S3_MEMBERS = ['ETag', 'CopyObjectResult', 'UploadId', 'IsTruncated', 'KeyCount', 'Contents'];
+const S3_MEMBERS = [
+  'ETag',
+  'CopyObjectResult',
+  'UploadId',
+  'IsTruncated',
+  'KeyCount',
+  'Contents',
+  'Name',
+  'NextContinuationToken',
+];
 
 /** An output or an error of the SDK. */
 interface Outcome {
