@@ -6,6 +6,9 @@ import { runCommand } from '../support/tessera.ts';
 let clocked: ClockedServer;
 beforeAll(async () => {
   clocked = await startClockedServer({ tileRows: 10_000 });
+  // The tests count in days. The minutes that they add must not carry the clock past midnight.
+  const dayMs = 86_400_000;
+  await clocked.advance(`${Math.ceil(dayMs - ((await clocked.now()) % dayMs)) + 60_000}ms`);
 });
 afterAll(() => clocked?.server.dispose());
 

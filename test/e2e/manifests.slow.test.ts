@@ -19,12 +19,14 @@ const TOTALS = 'SELECT count(*), sum(measure_value::bigint) FROM labs.old';
 let root: string;
 let clocked: ClockedServer;
 let startMs: number;
+/** The first test needs this, because a marked data directory has only the newest snapshots. */
+let compatibility = ['--compatible-with', '0.5.0'];
 /** The value of each row, by its host and time. */
 const model = new Map<string, number>();
 
 function start(residentTiles = 0): Promise<ClockedServer> {
   const flags = ['--backup', `${root}/backup`, '--query-workers', '1', '--auth', 'none'];
-  const args = [...flags, '--resident-tiles', String(residentTiles)];
+  const args = [...flags, ...compatibility, '--resident-tiles', String(residentTiles)];
   return startClockedServer({ tileRows: 100, dataDir: `${root}/data`, args });
 }
 
@@ -87,6 +89,8 @@ test('an index stays in the released format until it exceeds its budget', async 
   expect(await offloaded()).toBeGreaterThanOrEqual(DAYS);
   await restart();
   expect(await newestSnapshot()).toMatch(/-v10\.json$/);
+  compatibility = [];
+  await restart();
 });
 
 test('queries see offloaded tiles, and read only the manifests that they need', async () => {

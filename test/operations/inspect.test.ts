@@ -133,10 +133,11 @@ describe('tessera inspect log', () => {
     ]);
     const records = of('entry').flatMap(({ record }) => (record ? [record] : []));
     expect(records).toMatchObject([
+      { kind: 'format-marked' },
       { kind: 'database-created', name: 'plant' },
       { kind: 'table-created', name: 'sensors' },
       { kind: 'schema-extended' },
-      { kind: '$snapshot', position: 3 },
+      { kind: '$snapshot', position: 4 },
     ]);
     expect(await fingerprint(dataDir)).toBe(before);
   });
@@ -165,7 +166,7 @@ describe('tessera inspect log', () => {
       { log: 'shard-0', fault: 'damaged', file, offset: 64, index: 0 },
     ]);
     expect(stderr).toMatch(/^tessera: .*\.log is damaged at offset 64 \(entry 0\): [^\n]*\n$/);
-    expect(of('entry').filter(({ log }) => log === 'metadata')).toHaveLength(4);
+    expect(of('entry').filter(({ log }) => log === 'metadata')).toHaveLength(5);
     const again = await runCommand(['serve', '--port', '0', '--data', dataDir]);
     expect(again.stderr).toContain(`${SEGMENT} is damaged at offset 64 (entry 0)`);
 
@@ -293,7 +294,7 @@ describe('tessera inspect catalog', () => {
     expect(code).toBe(1);
     expect(of('database')).toMatchObject([{ name: 'plant', tables: [] }]);
     expect(stderr).toMatch(
-      /damaged at offset \d+ \(entry 1\).*; showing the catalog up to that point/,
+      /damaged at offset \d+ \(entry 2\).*; showing the catalog up to that point/,
     );
   });
 });
