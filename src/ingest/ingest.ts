@@ -66,15 +66,15 @@ import {
 import { RecordStates } from './record-states.ts';
 import { RejectionLog } from './rejection-log.ts';
 import { AppendCounters, ConflictingWrite, isPlainWrite } from './row-conflicts.ts';
-import { SeriesLimits, type StoredSeries } from './series-limits.ts';
 import { type Fence, presentTable, type RowStoreOptions, storeRows } from './store-rows.ts';
+import { TableLimits, type TableLimitsOptions } from './table-limits.ts';
 import { TableWrites } from './table-writes.ts';
 import { TileHolds } from './tile-holds.ts';
 import { TimeWindow } from './time-window.ts';
 import { WriteAttempts } from './write-attempts.ts';
 import { writeDelayMs } from './write-delay.ts';
 
-export interface IngestOptions {
+export interface IngestOptions extends Pick<TableLimitsOptions, 'storedSeries'> {
   readonly catalog: Catalog;
   readonly memory: MemoryStore;
   readonly clock: Clock;
@@ -90,11 +90,6 @@ export interface IngestOptions {
   readonly losses?: LateLosses;
   /** Checks rows against sealed rows, for callers that request exact per-record outcomes. */
   readonly earlier?: EarlierRows;
-  /** Yields the series that have rows since a time. Without it, limits on series do not apply. */
-  readonly storedSeries?: (
-    table: TableEntry,
-    sinceMs: number,
-  ) => AsyncIterable<readonly StoredSeries[]>;
   /** Throws ServiceError if the tile must not get more rows. */
   readonly checkTile?: (tile: Tile) => void;
   readonly inlineManifest?: RowStoreOptions['inlineManifest'];
@@ -131,9 +126,7 @@ export class Ingest {
   readonly #catalog: Catalog;
   readonly #memory: MemoryStore;
   readonly #clock: Clock;
-  readonly #timers: IngestOptions['timers'];
-  readonly #logger: IngestOptions['logger'];
-  readonly #storedSeries: IngestOptions['storedSeries'];
+  readonly #timers: Pick<Timers, 'sleep'> | undefined;
   readonly #metrics: IngestMetrics | undefined;
   readonly #losses: LateLosses | undefined;
   readonly #earlier: EarlierRows | undefined;
@@ -144,7 +137,7 @@ export class Ingest {
   readonly #appends: AppendCounters;
   readonly #others: OtherOwners | undefined;
   readonly #tables = new Map<TableId, TableWrites>();
-  readonly #limits = new Map<TableId, SeriesLimits>();
+  readonly #limits: TableLimits;
   readonly #attempts: WriteAttempts;
   readonly #recent = new RecentSeries(() => this.#clock.elapsedMs());
   readonly #holds = new TileHolds();
@@ -158,8 +151,6 @@ export class Ingest {
     this.#memory = options.memory;
     this.#clock = options.clock;
     this.#timers = options.timers;
-    this.#logger = options.logger;
-    this.#storedSeries = options.storedSeries;
     this.#metrics =
       options.registry &&
       ingestMetrics(
@@ -175,20 +166,15 @@ export class Ingest {
     this.#hasOlderMembers = options.hasOlderMembers ?? (() => false);
     this.#appends = new AppendCounters(options.newOrigin ?? (() => ''));
     this.#others = options.others;
+    this.#limits = new TableLimits(options);
     this.#locks = new InsertLocks(options);
     this.#attempts = new WriteAttempts(options.clock, options.others === undefined);
     options.catalog.onChange((change) => {
-      if (change.kind === 'table-deleted')
-        for (const known of [this.#tables, this.#limits]) known.delete(change.table.id);
+      if (change.kind === 'table-deleted') this.#tables.delete(change.table.id);
       if (change.kind === 'columns-renamed') this.#forgetNames(change.table.id);
-      if (
-        change.kind === 'table-updated' &&
-        !this.#limits.get(change.table.id)?.fits(change.table.schema)
-      )
-        this.#limits.delete(change.table.id);
-      if (change.kind !== 'tiles-changed') return;
-      if (change.retyped !== undefined) this.#forgetNames(change.retyped);
-      if (change.mutated !== undefined) this.#forgetSeries(change.mutated);
+      if (change.kind === 'tiles-changed' && change.retyped !== undefined) {
+        this.#forgetNames(change.retyped);
+      }
     });
   }
 
@@ -318,26 +304,8 @@ export class Ingest {
 
   /** Invalidates the table's caches, which are keyed by the old column names. */
   #forgetNames(table: TableId): void {
-    this.#limits.delete(table);
     const before = this.#tables.get(table);
     if (before !== undefined) this.#tables.set(table, before.renewed());
-  }
-
-  /**
-   * Has the series of a table counted again for its limits, because some may have lost their rows.
-   */
-  #forgetSeries(table: TableId): void {
-    const entry = this.#catalog.tableById(table);
-    const owner = entry && this.#ownerOf(entry);
-    if (owner !== undefined) this.#limits.delete(owner.id);
-  }
-
-  /** Markers count among the series of their owner. */
-  #ownerOf(written: TableEntry): TableEntry | undefined {
-    const { account, database, name } = written;
-    const table = ownerOf(name);
-    if (table === name) return written;
-    return this.#catalog.forAccount(account).findTable({ database, table });
   }
 
   #checkCapacity(accountId: string): void {
@@ -382,7 +350,7 @@ export class Ingest {
     if (batch.settings.load !== '' && this.#hasOlderMembers(MUTATIONS_FORMAT))
       batch.settings.load = '';
     const nowMs = batch.settings.takenMs ?? this.#clock.nowMs();
-    const limits = only ? undefined : this.#limitsOf(table, nowMs);
+    const limits = only ? undefined : this.#limits.of(table, nowMs);
     const pendingRead = limits?.pendingRead();
     if (pendingRead !== undefined) {
       await pendingRead;
@@ -463,29 +431,6 @@ export class Ingest {
     const now = presentTable(this.#catalog, table.id);
     if (now !== undefined) return now;
     throw missingTable(table.name);
-  }
-
-  #limitsOf(written: TableEntry, nowMs: number): SeriesLimits | undefined {
-    const owner = this.#ownerOf(written);
-    const traits = owner?.schema.traits;
-    const storedSeries = this.#storedSeries;
-    if (!owner || !storedSeries || !(traits?.seriesPerMetric || traits?.seriesPerJob))
-      return undefined;
-    let limits = this.#limits.get(owner.id);
-    if (limits === undefined) {
-      limits = new SeriesLimits(owner.schema, {
-        clock: this.#clock,
-        timers: this.#timers,
-        read: (sinceMs) => storedSeries(this.#refetchTable(owner), sinceMs),
-        onReadFailed: (err) =>
-          this.#logger?.warn(
-            { err, database: owner.database, table: owner.name },
-            'failed to read the series for a limit',
-          ),
-      });
-      this.#limits.set(owner.id, limits);
-    }
-    return limits.update(owner.schema, nowMs);
   }
 
   #writesOf(table: TableEntry): TableWrites {

@@ -6,7 +6,7 @@
  * the process has not seen a series proves nothing, because it may have been written before a
  * restart or through another member. So the table's recent series are read:
  *
- *   - before the first write. Ingest replaces this object after a deletion, which repeats that.
+ *   - before the first write. That happens again after each deletion (table-limits.ts).
  *   - before a series is rejected. These reads may take only a tenth of the time, so during a long
  *     flood the last one decides, and lacks the series that other members have admitted since.
  *

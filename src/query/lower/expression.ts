@@ -368,7 +368,7 @@ function quantifiedText(
     const without = `WHEN 0 THEN ${!isAny} WHEN 1 THEN CASE WHEN ${value} IS NOT NULL THEN ${!isAny} END`;
     return `(CASE WHEN ${compared} IS ${isAny} THEN ${isAny} ELSE CASE (${kinds}) ${without} END END)`;
   };
-  // The forms for these cases contain the sub-query several times, and each copy would draw anew.
+  // The forms for these cases repeat the sub-query, and each copy would draw its own numbers.
   const isRepeated = isCorrelated || type.kind === 'array' || type.kind === 'row';
   if (isRepeated && isRandom({ kind: 'exists', type: BOOLEAN, query })) return paired(text);
   if (type.kind !== 'double' && type.kind !== 'array' && type.kind !== 'row')
