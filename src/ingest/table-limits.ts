@@ -63,7 +63,10 @@ export class TableLimits {
     }
   }
 
-  /** The rows of a marker table count among the series of the table that it belongs to. */
+  /**
+   * A table of metrics has its NaN samples and staleness markers in a companion table, which shares
+   * its limits. Returns the table of metrics for such a companion, and any other table itself.
+   */
   #ownerOf(written: TableEntry): TableEntry | undefined {
     const { account, database, name } = written;
     const table = ownerOf(name);

@@ -37,10 +37,11 @@ export async function* storedSeries(
   table: TableEntry,
   sinceMs: number,
 ): AsyncGenerator<readonly StoredSeries[]> {
-  // Another member may have just added measure names or dimensions.
+  // Another member of the cluster may have just added measure names or dimensions.
   await catalog.catchUp();
   const account = catalog.forAccount(table.account);
-  // The writer sees nothing of what is read, and so needs no permission for it.
+  // The queries run as the account's owner. The client whose write causes them never sees their
+  // results, and so needs no permission to read the table.
   const caller = creatorOf(account.accountId, undefined, 'series limits');
   const { signal } = new AbortController();
   const name = { database: table.database, table: table.name };
@@ -89,7 +90,8 @@ function queryOf(table: TableEntry, { measureNames, dimensionIds }: Selection, s
   const keys = names.map((name) => `, ${quotedName(name)}`).join('');
   const listed = measureNames.map(quotedText);
   const from = `FROM ${qualifiedName(table)}`;
-  // SQL has no columns for a lookup table's time and only measure name. All its rows are recent.
+  // A lookup table has one measure name, and SQL shows neither that nor a time. The query selects
+  // constants in their place, so all its rows count as recent.
   if (schema.traits?.isLookup)
     return { names, sql: `SELECT DISTINCT now(), ${listed[0]}${values} ${from}` };
   const time = quotedName(schema.traits?.timeName ?? 'time');

@@ -12,7 +12,8 @@ type Copied = Pick<Field, 'column' | 'arrival'>;
 
 /**
  * Files keep the order of the query's ORDER BY, even a descending one, because people read them.
- * Without one, they are sorted by the first column that is the time of appended rows.
+ * Without one, they are sorted by the first result column that holds the time of an append-only
+ * table, and then by arrival.
  */
 export function sortedForFiles(relation: Relation, columns: readonly Copied[]): Relation {
   const time = columns.find(({ arrival }) => arrival !== undefined);
@@ -25,8 +26,9 @@ export function sortedForFiles(relation: Relation, columns: readonly Copied[]): 
 }
 
 /**
- * Rows that the query's ORDER BY does not tell apart reach a table in their order of arrival. This
- * also holds for `ORDER BY time DESC LIMIT n`, which would otherwise reverse it.
+ * Rows that the query's ORDER BY does not tell apart reach a table in their order of arrival. With
+ * `ORDER BY time DESC LIMIT n`, the newest rows are picked first, and those of equal time are then
+ * sorted back into that order.
  */
 export function sortedForTable(relation: Relation, time: Copied | undefined): Relation {
   if (time?.arrival === undefined) return relation;

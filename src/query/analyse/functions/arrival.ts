@@ -1,6 +1,7 @@
 /**
  * The functions with which the analyser applies the order of arrival (arrival-order.ts). Statements
- * cannot name them. An arrival is a timestamp after 1970, or NULL, which precedes all others.
+ * cannot name them. A row's arrival is the time at which it was appended to its table. It is always
+ * positive, so 0 can stand for NULL, which the oldest rows have.
  */
 import { assert } from '../../../base/assert.ts';
 import type { SortKey } from '../typed.ts';
@@ -18,11 +19,12 @@ export const [REVERSED_ARRIVAL, KEY_WITH_ARRIVAL] = scalars({
     lower: sql(([arrival]) => `(${ARRIVAL_MAX} - coalesce(${arrival}, 0))`),
   },
   'key_with_arrival<K>(K, timestamp) -> row(K, timestamp)': {
-    doc: 'The key of max_by or min_by, which sorts by the arrival where the first argument is equal.',
+    doc: 'A key for max_by or min_by, in which the arrival breaks ties between equal values of K.',
     nulls: 'called',
     lower: sql(([key = '', arrival], { arguments: [type] }) => {
       const rank = `coalesce(${arrival}, 0)`;
-      // The value is only compared, and DuckDB compares integers several times faster than structs.
+      // Nothing takes the result apart, so one 128-bit integer can replace the row. DuckDB compares
+      // that several times faster.
       if (type && physicalType(type) === 'BIGINT')
         return `(CAST(${key} AS HUGEINT) * ${ARRIVAL_MAX + 1n} + ${rank})`;
       return bound(key, (k) => `CASE WHEN ${k} IS NOT NULL THEN {'k': ${k}, 'a': ${rank}} END`);

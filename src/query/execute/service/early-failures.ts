@@ -13,7 +13,7 @@ import type { Attempt, PageSource } from '../../results/pages.ts';
 import type { PreparedQuery } from '../prepare/open-statement.ts';
 import { FallbackPages } from './fallback-pages.ts';
 
-/** The whole message for an overflow of sum(). That for `+` is longer, as it names the operands. */
+/** This is compared exactly, because the message for an overflow of `+` begins with it too. */
 const SUM_OVERFLOW = 'bigint addition overflow';
 const PARTIAL_SUMS: readonly FastPath[] = ['kernels', 'subplans', 'remote_aggregation'];
 
@@ -27,7 +27,8 @@ export function withoutEarlyFailures(
   disabled: readonly FastPath[],
   again: (disabled: readonly FastPath[]) => PageSource,
 ): PageSource {
-  // If DuckDB runs no part of the plan, here or in a subplan, no computed row or group is dropped.
+  // Only DuckDB drops rows or groups after they have been computed. If it runs no part of the plan,
+  // here or in a subplan, every failure is the query's own.
   if (physical.root.kind !== 'sql' && !fastPaths.used.has('subplans')) return rows;
   let hasPage = false;
   let suspects: readonly FastPath[] = [];
