@@ -134,14 +134,20 @@ async function ensureTables(context: Context): Promise<void> {
   }
 }
 
+/** The extra steps of a short run, which has no restarts. */
+export const FEW_EXTRA_STEPS: typeof EXTRA_STEPS = [
+  [jump, 1],
+  [refreshView, 1],
+];
+
 /** Runs all steps in a random order, and then looks for rows that should have been deleted. */
-export async function runSteps(context: Context): Promise<void> {
+export async function runSteps(context: Context, extraSteps = EXTRA_STEPS): Promise<void> {
   // The start is aligned with the widest bin, so that a seed gives the same bins on any day.
   const weekMs = 7 * DAY_MS;
   const offsetMs = context.integer(weekMs / MINUTE_MS) * MINUTE_MS + 1000;
   await context.advance(binOf(Date.now(), weekMs) + 2 * weekMs + offsetMs);
   while (context.model.databases.size < 2) await createDatabase(context);
-  const extras = EXTRA_STEPS.flatMap(([step, count]) => Array<Step>(count).fill(step));
+  const extras = extraSteps.flatMap(([step, count]) => Array<Step>(count).fill(step));
   const steps = context.shuffled([...Object.values(STATEMENTS), ...extras]);
   await runInOrder(context, [createMaterializedView, ...steps]);
 }
