@@ -7,11 +7,11 @@
  * success.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { CLUSTER_ZONES, startCluster } from '../test/support/cluster.ts';
-import type { Zone } from '../test/support/nats-servers.ts';
-import { Network } from '../test/support/network.ts';
-import { rowsOf } from '../test/support/rows.ts';
+import { Network } from '../test/support/faults/network.ts';
 import { seededRandom } from '../test/support/seeded-random.ts';
+import { CLUSTER_ZONES, startCluster } from '../test/support/servers/cluster.ts';
+import type { Zone } from '../test/support/servers/nats-servers.ts';
+import { rowsOf } from '../test/support/sql/rows.ts';
 import { recordFigures } from './lib/figures.ts';
 import { numberFlag } from './lib/flags.ts';
 import { describeMachine, median } from './lib/machine.ts';

@@ -10,15 +10,15 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type FastPath, FastPaths } from '../src/base/fast-paths.ts';
-import { quotedText } from '../src/base/sql-quotes.ts';
-import { renderSql } from '../src/base/sql-template.ts';
+import { quotedText } from '../src/base/text/sql-quotes.ts';
+import { renderSql } from '../src/base/text/sql-template.ts';
 import { openEngine, readRows } from '../src/engine/api.ts';
 import { analyse } from '../src/query/analyse/api.ts';
 import { registerFunctions } from '../src/query/functions/register-functions.ts';
 import { lowerQuery } from '../src/query/lower/api.ts';
 import { parseStatement } from '../src/query/parse/api.ts';
 import { planQuery, sqlPlan } from '../src/query/plan/api.ts';
-import { TEST_NOW, TEST_SCHEMA } from '../test/support/test-schema.ts';
+import { TEST_NOW, TEST_SCHEMA } from '../test/support/sql/test-schema.ts';
 import { numberFlag, textFlag } from './lib/flags.ts';
 import { cpuMs, describeMachine } from './lib/machine.ts';
 

@@ -15,7 +15,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { GenerationId, Nanos, ShardId, TableId } from '../src/base/brand.ts';
 import { systemClock } from '../src/host/clock.ts';
-import { nodeDisk } from '../src/host/node-disk.ts';
+import { nodeDisk } from '../src/host/files/node-disk.ts';
 import { systemRandom } from '../src/host/random.ts';
 import { createMemoryStore, type MemoryStore, WriteBatch } from '../src/memory/api.ts';
 import { InMemoryLogs, LocalLogs, type Log } from '../src/substrate/wal/api.ts';

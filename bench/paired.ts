@@ -11,7 +11,7 @@
  */
 import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { sumOf } from '../src/base/arithmetic.ts';
+import { sumOf } from '../src/base/numbers/arithmetic.ts';
 import { type AblatedWorkload, WORKLOADS } from './fast-paths/workloads.ts';
 import { listFlag, numberFlag, textFlag } from './lib/flags.ts';
 import { Harness } from './lib/harness.ts';

@@ -5,10 +5,10 @@
  * time, so that changes in the machine's speed affect all. A member's CPU time covers its writes,
  * its seals and all later work on their objects.
  */
-import { sumOf } from '../src/base/arithmetic.ts';
-import { ColdMember } from '../test/support/cold-member.ts';
-import { metricOf } from '../test/support/metric-of.ts';
-import { startS3Server } from '../test/support/s3-server.ts';
+import { sumOf } from '../src/base/numbers/arithmetic.ts';
+import { ColdMember } from '../test/support/servers/cold-member.ts';
+import { metricOf } from '../test/support/servers/metric-of.ts';
+import { startS3Server } from '../test/support/servers/s3-server.ts';
 import { recordFigures } from './lib/figures.ts';
 import { numberFlag } from './lib/flags.ts';
 import { describeMachine } from './lib/machine.ts';

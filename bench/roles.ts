@@ -10,12 +10,12 @@
  *
  * All processes share this machine, so the figures are CPU time, less what a member uses when idle.
  */
-import { sumOf } from '../src/base/arithmetic.ts';
+import { sumOf } from '../src/base/numbers/arithmetic.ts';
 import { systemTimers } from '../src/host/timers.ts';
-import { startCommonParts } from '../test/support/cluster.ts';
-import { metricOf } from '../test/support/metric-of.ts';
-import { rowsOf } from '../test/support/rows.ts';
-import type { Tessera } from '../test/support/tessera.ts';
+import { startCommonParts } from '../test/support/servers/cluster.ts';
+import { metricOf } from '../test/support/servers/metric-of.ts';
+import type { Tessera } from '../test/support/servers/tessera.ts';
+import { rowsOf } from '../test/support/sql/rows.ts';
 import { numberFlag } from './lib/flags.ts';
 import { Connection, sendAll, sendOne } from './lib/load.ts';
 import { cpuSeconds, describeMachine, median } from './lib/machine.ts';

@@ -16,7 +16,7 @@ import { runInNewContext } from 'node:vm';
 import type { GenerationId, ShardId, TableId } from '../src/base/brand.ts';
 import { MEMORY_SLAB_BYTES } from '../src/base/limits/store.ts';
 import { systemClock } from '../src/host/clock.ts';
-import { nodeDisk } from '../src/host/node-disk.ts';
+import { nodeDisk } from '../src/host/files/node-disk.ts';
 import { systemRandom } from '../src/host/random.ts';
 import { createMemoryStore, type MemoryStore, WriteBatch } from '../src/memory/api.ts';
 import { LocalLogs } from '../src/substrate/wal/api.ts';

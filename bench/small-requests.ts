@@ -20,7 +20,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { occupyMainThread } from '../test/support/occupy-main-thread.ts';
+import { occupyMainThread } from '../test/support/servers/occupy-main-thread.ts';
 import { BareServer } from './lib/bare-server.ts';
 import { recordFigures } from './lib/figures.ts';
 import { numberFlag, textFlag } from './lib/flags.ts';

@@ -14,10 +14,10 @@
 import { execFileSync } from 'node:child_process';
 import { cpus } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { sumOf } from '../src/base/arithmetic.ts';
-import { ColdMember, DAY_MS } from '../test/support/cold-member.ts';
-import { startS3Server } from '../test/support/s3-server.ts';
-import type { Tessera } from '../test/support/tessera.ts';
+import { sumOf } from '../src/base/numbers/arithmetic.ts';
+import { ColdMember, DAY_MS } from '../test/support/servers/cold-member.ts';
+import { startS3Server } from '../test/support/servers/s3-server.ts';
+import type { Tessera } from '../test/support/servers/tessera.ts';
 import { limitCpu } from './lib/cpu-quota.ts';
 import { recordFigures } from './lib/figures.ts';
 import { listFlag, numberFlag, switchFlag } from './lib/flags.ts';

@@ -14,7 +14,7 @@ const { join } = require('node:path');
 // would starve file access. (Old versions, which are turned away above, do not know `??=`.)
 process.env.UV_THREADPOOL_SIZE = process.env.UV_THREADPOOL_SIZE || '16';
 
-// Compiled code is kept for the next start (src/host/compiler.ts), where nobody else can write who
+// Compiled code is kept for the next start (src/host/process/compiler.ts), where nobody else can write who
 // cannot change the program. Node has this since version 22. Worker threads only follow the variable.
 const compiled = process.env.NODE_COMPILE_CACHE || join(__dirname, '..', 'dist', 'compiled');
 process.env.NODE_COMPILE_CACHE = compiled;

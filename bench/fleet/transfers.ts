@@ -8,10 +8,10 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { join } from 'node:path';
-import { type CommonParts, startCommonParts } from '../../test/support/cluster.ts';
-import { rowsOf } from '../../test/support/rows.ts';
-import { startS3Server } from '../../test/support/s3-server.ts';
-import { runCommand } from '../../test/support/tessera.ts';
+import { type CommonParts, startCommonParts } from '../../test/support/servers/cluster.ts';
+import { startS3Server } from '../../test/support/servers/s3-server.ts';
+import { runCommand } from '../../test/support/servers/tessera.ts';
+import { rowsOf } from '../../test/support/sql/rows.ts';
 import { checkResults, type Outcome } from './measure.ts';
 import { type Scenario, tesseraData } from './scenario.ts';
 import { MEMORY_FLAGS, SQL } from './tessera.ts';

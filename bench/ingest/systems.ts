@@ -1,8 +1,8 @@
 /** Sends prepared bodies to Tessera or to VictoriaMetrics, and measures what they cost. */
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
-import { sumOf } from '../../src/base/arithmetic.ts';
-import { startCommonParts } from '../../test/support/cluster.ts';
+import { sumOf } from '../../src/base/numbers/arithmetic.ts';
+import { startCommonParts } from '../../test/support/servers/cluster.ts';
 import { switchFlag, textFlag } from '../lib/flags.ts';
 import type { Harness } from '../lib/harness.ts';
 import { type LoadResult, sendAll, sendOne } from '../lib/load.ts';

@@ -11,7 +11,7 @@ import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { assertDefined } from '../../src/base/assert.ts';
-import { bannerKey } from '../../test/support/banner-key.ts';
+import { bannerKey } from '../../test/support/servers/banner-key.ts';
 import { sendOne } from './load.ts';
 import { cpuSeconds } from './machine.ts';
 import { sign, type Target } from './signed-requests.ts';

@@ -6,8 +6,8 @@
  */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { sumOf } from '../../src/base/arithmetic.ts';
 import { SCHEDULED_QUERIES_MAX } from '../../src/base/limits/catalog.ts';
+import { sumOf } from '../../src/base/numbers/arithmetic.ts';
 import { switchFlag } from '../lib/flags.ts';
 import { type Plan, report, type Subject } from './subject.ts';
 

@@ -10,8 +10,8 @@ import type { Nanos, TableId, TileId } from '../../src/base/brand.ts';
 import { MANIFEST_TILES_MAX } from '../../src/base/limits/manifests.ts';
 import { catalogModel } from '../../src/catalog/api.ts';
 import { createLogger } from '../../src/host/logger.ts';
-import { METADATA_LOG, objectDirOf } from '../../src/server/data-directory.ts';
-import { directoryStorage } from '../../src/server/storage.ts';
+import { METADATA_LOG, objectDirOf } from '../../src/server/storage/data-directory.ts';
+import { directoryStorage } from '../../src/server/storage/storage.ts';
 import { readMetadata, restartFromSnapshot } from '../../src/substrate/metadata/api.ts';
 import {
   type ManifestContents,

@@ -1,7 +1,7 @@
 /** Compares the CPU time of a query on a member with workers with that on the member alone. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { sumOf } from '../../src/base/arithmetic.ts';
-import { metricOf } from '../../test/support/metric-of.ts';
+import { sumOf } from '../../src/base/numbers/arithmetic.ts';
+import { metricOf } from '../../test/support/servers/metric-of.ts';
 import { recordFigures } from '../lib/figures.ts';
 import { cpuSeconds, median } from '../lib/machine.ts';
 

@@ -9,7 +9,7 @@
  *
  * A row of a grouped result stands for all the stored rows in its group.
  */
-import { quotedText } from '../../src/base/sql-quotes.ts';
+import { quotedText } from '../../src/base/text/sql-quotes.ts';
 import { columnText } from '../../src/query/edit/api.ts';
 import { parseStatement, tokenize } from '../../src/query/parse/api.ts';
 import { type Line, secondsOf, textColumnsOf, timeAxisOf } from '../results/chart-data.ts';

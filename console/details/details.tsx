@@ -4,7 +4,7 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useMemo } from 'preact/hooks';
-import { quotedText } from '../../src/base/sql-quotes.ts';
+import { quotedText } from '../../src/base/text/sql-quotes.ts';
 import { quotedName } from '../../src/query/edit/api.ts';
 import { type FactColumn, FactTable } from '../fact-table.tsx';
 import { RangePicker } from '../query/range-picker.tsx';

@@ -1,5 +1,5 @@
 /** The details of a view: its definition and, if it is materialized, how much of it is stored. */
-import { quotedText } from '../../src/base/sql-quotes.ts';
+import { quotedText } from '../../src/base/text/sql-quotes.ts';
 import { quotedName } from '../../src/query/edit/api.ts';
 import type { ViewKind } from '../server/schema.ts';
 import { useRows } from '../server/use-rows.ts';

@@ -4,7 +4,7 @@
  */
 import { type Signal, useSignal } from '@preact/signals';
 import { useEffect, useMemo, useRef } from 'preact/hooks';
-import { quotedName } from '../../src/base/sql-quotes.ts';
+import { quotedName } from '../../src/base/text/sql-quotes.ts';
 import {
   type Guess,
   lacksZone,

@@ -1,6 +1,6 @@
 /** Undoes the import that the dialog has just finished, with one UNDO IMPORT statement. */
 import { useSignal } from '@preact/signals';
-import { quotedName, quotedText } from '../../src/base/sql-quotes.ts';
+import { quotedName, quotedText } from '../../src/base/text/sql-quotes.ts';
 import { ErrorMessage } from '../error-message.tsx';
 import { queryTexts } from '../server/query.ts';
 import { rowsText } from '../texts.ts';

@@ -7,7 +7,7 @@
  * boundaries. The lookback must cover the longest gap between two runs, or bins are skipped. Bins
  * in a time zone differ in length, so there the lower bound is put into a bin again.
  */
-import { longestGapMs, parseSchedule } from '../../src/base/schedule.ts';
+import { longestGapMs, parseSchedule } from '../../src/base/time/schedule.ts';
 import { type Token, tokenize } from '../../src/query/parse/api.ts';
 
 export interface FittedWindow {

@@ -1,5 +1,5 @@
 /** Form actions for databases and tables. */
-import { quotedName } from '../../src/base/sql-quotes.ts';
+import { quotedName } from '../../src/base/text/sql-quotes.ts';
 import type { ViewKind } from '../server/schema.ts';
 import type { Action } from './action-form.tsx';
 import { Field } from './action-form.tsx';

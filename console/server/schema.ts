@@ -4,7 +4,7 @@
  * arrives.
  */
 import { signal } from '@preact/signals';
-import { quotedText } from '../../src/base/sql-quotes.ts';
+import { quotedText } from '../../src/base/text/sql-quotes.ts';
 import type { SchemaLookup } from '../../src/query/analyse/api.ts';
 import { type DescribedColumn, describedColumn, quotedName } from '../../src/query/edit/api.ts';
 import { queryTexts, type Texts } from './query.ts';

@@ -1,8 +1,8 @@
 /** The parts of the tile map that show objects, and which of them a dimension's value prunes. */
 import type { Signal } from '@preact/signals';
 import { useMemo } from 'preact/hooks';
-import { sumOf } from '../../src/base/arithmetic.ts';
-import { quotedText } from '../../src/base/sql-quotes.ts';
+import { sumOf } from '../../src/base/numbers/arithmetic.ts';
+import { quotedText } from '../../src/base/text/sql-quotes.ts';
 import { quotedName } from '../../src/query/edit/api.ts';
 import { useRows } from '../server/use-rows.ts';
 import { bytesText, countText } from '../texts.ts';

@@ -107,7 +107,7 @@ export async function metricsPage(load) {
     make(await load(module), registry);
     sections.push(`## ${title}`, metricsTable(registry.getMetricsAsArray()));
   }
-  const { METRIC_ALIASES, eventLoopMetrics } = await load('host/metrics');
+  const { METRIC_ALIASES, eventLoopMetrics } = await load('host/metrics/metrics');
   const runtime = new Registry();
   eventLoopMetrics(runtime, { maxMs: 0 });
   const aliases = [...METRIC_ALIASES].map(([name, alias]) => `* ${code(alias)}: use ${code(name)}`);

@@ -24,8 +24,12 @@ export const CAMPAIGNS = [
     share: 5,
     isFinite: true,
     jobs: () => [
-      job('e2e/thread-messages e2e/server e2e/unload package/install', {}, OLDEST_NODE),
-      job('e2e/thread-messages e2e/server', {}, '22.24.0'),
+      job(
+        'e2e/server/thread-messages e2e/server/server e2e/queries/unload package/install',
+        {},
+        OLDEST_NODE,
+      ),
+      job('e2e/server/thread-messages e2e/server/server', {}, '22.24.0'),
       ...parts(6).map((part) => job(`--project=unit* --shard=${part}`, {}, OLDEST_NODE)),
     ],
   },
@@ -51,7 +55,10 @@ export const CAMPAIGNS = [
     share: 2,
     jobs: () => [
       job('test/crash/', { TESSERA_CRASHES: '60' }),
-      job('e2e/crash linux/power-cuts', { TESSERA_CRASH_ROUNDS: '20', TESSERA_POWER_CUTS: '4' }),
+      job('e2e/storage/crash linux/power-cuts', {
+        TESSERA_CRASH_ROUNDS: '20',
+        TESSERA_POWER_CUTS: '4',
+      }),
     ],
   },
   {
@@ -59,9 +66,9 @@ export const CAMPAIGNS = [
     share: 3,
     jobs: () => [
       job('test/slow/backup-model', { TESSERA_BACKUP_RUNS: '3' }),
-      job('e2e/views-model'),
-      job('e2e/statement-model'),
-      job('e2e/concurrent-statements sim/cell/concurrent'),
+      job('e2e/views/views-model'),
+      job('e2e/statements/statement-model'),
+      job('e2e/statements/concurrent-statements sim/cell/concurrent'),
       job('operations/backup.test operations/restore-table'),
     ],
   },

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { type CatalogWorld, newCatalog } from '../../test/support/new-catalog.ts';
+import { type CatalogWorld, newCatalog } from '../../test/support/components/new-catalog.ts';
 import type { Caller, Origin } from '../base/caller.ts';
 import type { AccessKey } from '../host/credentials.ts';
 import { Callers } from './callers.ts';

@@ -1,6 +1,6 @@
 /** Authentication metrics. */
 import { Counter } from 'prom-client';
-import type { Registry } from '../host/metrics.ts';
+import type { Registry } from '../host/metrics/metrics.ts';
 
 export type RefusalCounter = Counter<'by'>;
 

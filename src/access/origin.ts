@@ -1,7 +1,7 @@
 /** The origin of a request, by which a caller is looked up together with its access key. */
 import type { Caller, Origin } from '../base/caller.ts';
 import { FORWARDED_ADDRESSES_MAX } from '../base/limits/access.ts';
-import { addressIn } from '../host/address-ranges.ts';
+import { addressIn } from '../host/network/address-ranges.ts';
 
 /**
  * The access key is undefined for an unsigned request. A cluster member may first have to catch up

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { newCatalog } from '../../test/support/new-catalog.ts';
+import { newCatalog } from '../../test/support/components/new-catalog.ts';
 import { Callers } from './callers.ts';
 import { StoreRule, type StoreRuleOptions } from './store-rule.ts';
 

@@ -5,33 +5,37 @@
  *   a command   repository ─► timeline ─► restore point ─► a new data directory, cluster or table
  */
 
-export { Archiver, type ArchiverOptions } from './archiver.ts';
-export { bytesOfChain } from './chains.ts';
+export { Archiver, type ArchiverOptions } from './archive/archiver.ts';
+export { ClusterIndex } from './archive/cluster-index.ts';
+export { ClusterProgress } from './archive/cluster-progress.ts';
+export { FileCopies } from './archive/file-copies.ts';
 export {
-  type Candidate,
-  candidateIn,
-  candidateInChain,
-  candidatesAt,
-  forkedIdentity,
-} from './choose-timeline.ts';
-export { ClusterIndex } from './cluster-index.ts';
-export { ClusterProgress } from './cluster-progress.ts';
+  copiesIn,
+  copyFromAny,
+  failOnLostCopy,
+  fetchCopy,
+  ObjectCopies,
+} from './archive/object-copies.ts';
+export {
+  chainsWrittenBy,
+  localProgress,
+  type Progress,
+  readLocalProgress,
+} from './archive/progress.ts';
+export { type SnapshotOptions, type SourceState, storeSnapshot } from './archive/snapshot.ts';
+export { TimestampIndex } from './archive/timestamp-index.ts';
+export { BackupWatermark } from './archive/watermark.ts';
 export { BackupDamaged, RepositoryChanged, RepositoryMismatch } from './errors.ts';
-export { FileCopies } from './file-copies.ts';
-export { forgetTimeline } from './forget.ts';
+export { bytesOfChain } from './repository/chains.ts';
 export {
   clusterIdentity,
   directoryIdentity,
   type Identity,
   type IdentityStore,
   restoredIdentity,
-} from './identity.ts';
-export { newId, objectKey } from './layout.ts';
-export type { Loss } from './losses.ts';
-export { copiesIn, copyFromAny, failOnLostCopy, fetchCopy, ObjectCopies } from './object-copies.ts';
-export { chainsWrittenBy, localProgress, type Progress, readLocalProgress } from './progress.ts';
-export { type IncompleteSpan, Reachability } from './reachability.ts';
-export { rekey } from './rekey.ts';
+} from './repository/identity.ts';
+export { newId, objectKey } from './repository/layout.ts';
+export { rekey } from './repository/rekey.ts';
 export {
   checkRepository,
   isRepository,
@@ -39,7 +43,17 @@ export {
   type Repository,
   type RepositoryReader,
   readRepository,
-} from './repository.ts';
+} from './repository/repository.ts';
+export { type BackupFiles, openTarget, readTarget, type Target } from './repository/target.ts';
+export { listTimelines, type Timeline } from './repository/timelines.ts';
+export {
+  type Candidate,
+  candidateIn,
+  candidateInChain,
+  candidatesAt,
+  forkedIdentity,
+} from './restore/choose-timeline.ts';
+export type { Loss } from './restore/losses.ts';
 export {
   type RestoreDestination,
   type RestoreSource,
@@ -47,12 +61,9 @@ export {
   restore,
   restoreLogs,
   restoreObjects,
-} from './restore.ts';
-export { type RestorePoint, restorePointOf } from './restore-point.ts';
-export { type SnapshotOptions, type SourceState, storeSnapshot } from './snapshot.ts';
+} from './restore/restore.ts';
+export { type RestorePoint, restorePointOf } from './restore/restore-point.ts';
+export { type UploadedTable, uploadTable } from './restore/table-upload.ts';
 export type { BackupMetrics, BackupStatus } from './status.ts';
-export { type UploadedTable, uploadTable } from './table-upload.ts';
-export { type BackupFiles, openTarget, readTarget, type Target } from './target.ts';
-export { listTimelines, type Timeline } from './timelines.ts';
-export { TimestampIndex } from './timestamp-index.ts';
-export { BackupWatermark } from './watermark.ts';
+export { forgetTimeline } from './upkeep/forget.ts';
+export { type IncompleteSpan, Reachability } from './upkeep/reachability.ts';

@@ -10,7 +10,7 @@
  *     timestream:ListDatabases                  *          an action that is about no resource
  */
 import { ServiceError } from './errors.ts';
-import { ownerOf } from './metric-names.ts';
+import { ownerOf } from './rows/metric-names.ts';
 
 /**
  * The actions of Timestream that policies can name. `DeleteRecords` and `UpdateRecords` are for

@@ -7,14 +7,12 @@
  *     const catalog = createCatalog({ metadata, clock, accountId });
  */
 
-export { accountToJson, tableToJson } from './account-json.ts';
 export {
   type AccountSettings,
   type AccountSettingsUpdate,
   type Notification,
   queryConcurrencyOf,
-} from './account-settings.ts';
-export { type ArnScope, databaseArn, resourceArn, scheduledQueryArn, tableArn } from './arn.ts';
+} from './accounts/account-settings.ts';
 export type {
   BatchLoadDefinition,
   BatchLoadEntry,
@@ -28,7 +26,38 @@ export type {
   LoadModel,
   LoadPosition,
   LoadProgress,
-} from './batch-load.ts';
+} from './accounts/batch-load.ts';
+export { mergeLineRanges, mergeLoadErrors } from './accounts/fold-batch-loads.ts';
+export type { AccountDefinition } from './accounts/fold-placement.ts';
+export {
+  accountIsMoving,
+  arrivingTables,
+  isArriving,
+  isDormant,
+  isFenced,
+  isOpenPhase,
+  type Phase,
+  type Placement,
+} from './accounts/placement.ts';
+export type { SavedView } from './accounts/saved-view.ts';
+export type {
+  AttributeMapping,
+  MixedMapping,
+  RunStatus,
+  ScalarValueType,
+  ScheduledQueryDefinition,
+  ScheduledQueryEntry,
+  ScheduledRun,
+  ScheduledTarget,
+} from './accounts/scheduled-query.ts';
+export type {
+  PolicyVersion,
+  SealedSecret,
+  SharedPolicy,
+  UserEntry,
+  UserKey,
+} from './accounts/user.ts';
+export { type ArnScope, databaseArn, resourceArn, scheduledQueryArn, tableArn } from './arn.ts';
 export type {
   AccountCatalog,
   AlterTable,
@@ -49,7 +78,6 @@ export type {
   UpdateDatabase,
   UpdateTable,
 } from './catalog.ts';
-export { catalogModel, namedFilesCodec } from './catalog-model.ts';
 export {
   type AccountState,
   accountState,
@@ -59,85 +87,18 @@ export {
   stateWithTable,
   tablesOfAccount,
 } from './catalog-state.ts';
-export {
-  attributeNameError,
-  dimensionNameError,
-  measureNameError,
-  type Rules,
-  utf8Length,
-} from './column-names.ts';
-export { type CompletedStatements, completedBy } from './completed-statements.ts';
-export { decideAlterTable } from './decide-alter-table.ts';
-export { tableInRestore } from './decide-table-restore.ts';
-export { kindOfTable } from './decide-view.ts';
-export type {
-  AccountKey,
-  DatabaseEntry,
-  MagneticWrites,
-  PartitionKey,
-  RejectedDataLocation,
-  Retention,
-  TableEntry,
-  Tag,
-  Tags,
-} from './entries.ts';
-export { type Erasure, type ErasureParty, erasureOf } from './erasures.ts';
-export { mergeLineRanges, mergeLoadErrors } from './fold-batch-loads.ts';
-export type { AccountDefinition } from './fold-placement.ts';
-export { isCurrentRefresh } from './fold-views.ts';
 export { type CatalogOptions, createCatalog } from './folded-catalog.ts';
-export { lacksMark } from './format-mark.ts';
-export { untilInsertsEnd } from './insert-waits.ts';
+export { listedTables, markerSettings } from './kinds/marker-tables.ts';
 export {
-  type CommittedInsert,
-  type InsertStep,
-  type Inserts,
-  insertRecord,
-  insertsInto,
-  isRunning,
-  lastUpsertOf,
-  mayHaveSealed,
-  type OpenInsert,
-  openInsert,
-} from './inserts.ts';
-export { listedTables, markerSettings } from './marker-tables.ts';
-export {
-  allViewsOf,
-  backfilledBins,
-  downsampledViews,
-  finalBefore,
-  finalBins,
-  ignoredBins,
-  isDownsampled,
-  isMaterialized,
-  isNeededByView,
-  type KnownHotRows,
-  liveBins,
-  type MaterializedView,
-  pendingBins,
-  sealedSpans,
-  storedRetention,
-  timesOf,
-  viewsOf,
-} from './materialized-views.ts';
-export {
-  type DescribedMetric,
-  type MetricDescription,
-  metricDescriptions,
-} from './metric-descriptions.ts';
-export { missingTable } from './missing.ts';
-export { manifestOf, offloadRecord } from './offloading.ts';
-export {
-  accountIsMoving,
-  arrivingTables,
-  isArriving,
-  isDormant,
-  isFenced,
-  isOpenPhase,
-  type Phase,
-  type Placement,
-} from './placement.ts';
-export type { ReadSet } from './read-set.ts';
+  DEFAULT_MEASURE_NAME,
+  type KeyType,
+  keyTypeOf,
+  LOOKUP_TIME,
+  type TableTraits,
+} from './kinds/table-traits.ts';
+export { accountToJson, tableToJson } from './log/account-json.ts';
+export { catalogModel, namedFilesCodec } from './log/catalog-model.ts';
+export { lacksMark } from './log/format-mark.ts';
 export {
   ARRIVAL_FORMAT,
   type CatalogRecord,
@@ -158,27 +119,41 @@ export {
   TRANSACTION_FORMAT,
   transactionOf,
   VIEWS_FORMAT,
-} from './records.ts';
-export { binsToReopen } from './reopened-bins.ts';
+} from './log/records.ts';
+export { missingTable } from './missing.ts';
+export {
+  attributeNameError,
+  dimensionNameError,
+  measureNameError,
+  type Rules,
+  utf8Length,
+} from './tables/column-names.ts';
+export { decideAlterTable } from './tables/decide-alter-table.ts';
+export { tableInRestore } from './tables/decide-table-restore.ts';
+export type {
+  AccountKey,
+  DatabaseEntry,
+  MagneticWrites,
+  PartitionKey,
+  RejectedDataLocation,
+  Retention,
+  TableEntry,
+  Tag,
+  Tags,
+} from './tables/entries.ts';
+export {
+  type DescribedMetric,
+  type MetricDescription,
+  metricDescriptions,
+} from './tables/metric-descriptions.ts';
 export {
   expiryGraceNanos,
   memoryHorizon,
   retentionHorizon,
   retentionHorizonMs,
-} from './retention.ts';
-export type { SavedView } from './saved-view.ts';
-export type {
-  AttributeMapping,
-  MixedMapping,
-  RunStatus,
-  ScalarValueType,
-  ScheduledQueryDefinition,
-  ScheduledQueryEntry,
-  ScheduledRun,
-  ScheduledTarget,
-} from './scheduled-query.ts';
-export { checkAdditions, type ExtendOutcome, type SchemaError } from './schema-additions.ts';
-export { type RecordShape, SchemaBuilder } from './schema-builder.ts';
+} from './tables/retention.ts';
+export { checkAdditions, type ExtendOutcome, type SchemaError } from './tables/schema-additions.ts';
+export { type RecordShape, SchemaBuilder } from './tables/schema-builder.ts';
 export {
   ATTRIBUTE_COLUMN_FIRST,
   type Attribute,
@@ -187,27 +162,52 @@ export {
   type SchemaColumn,
   type ShownColumn,
   shownColumns,
-} from './schema-columns.ts';
-export { type StoredFiles, storedFiles, storedObjects } from './stored-objects.ts';
-export type { SchemaJson } from './table-schema.ts';
-export { type Measure, type SchemaAdditions, TableSchema } from './table-schema.ts';
+} from './tables/schema-columns.ts';
+export type { SchemaJson } from './tables/table-schema.ts';
+export { type Measure, type SchemaAdditions, TableSchema } from './tables/table-schema.ts';
+export type { TypeChange } from './tables/type-change.ts';
+export { freeNames, type NameCounts } from './tables/unused-names.ts';
+export { type Erasure, type ErasureParty, erasureOf } from './tiles/erasures.ts';
+export { manifestOf, offloadRecord } from './tiles/offloading.ts';
+export type { ReadSet } from './tiles/read-set.ts';
+export { type StoredFiles, storedFiles, storedObjects } from './tiles/stored-objects.ts';
+export { areEpochsCurrent, isWithinSchema, readSetOf } from './tiles/tile-commit.ts';
+export { type CompletedStatements, completedBy } from './transactions/completed-statements.ts';
+export { untilInsertsEnd } from './transactions/insert-waits.ts';
 export {
-  DEFAULT_MEASURE_NAME,
-  type KeyType,
-  keyTypeOf,
-  LOOKUP_TIME,
-  type TableTraits,
-} from './table-traits.ts';
-export { areEpochsCurrent, isWithinSchema, readSetOf } from './tile-commit.ts';
-export type { TypeChange } from './type-change.ts';
-export { freeNames, type NameCounts } from './unused-names.ts';
-export type {
-  PolicyVersion,
-  SealedSecret,
-  SharedPolicy,
-  UserEntry,
-  UserKey,
-} from './user.ts';
+  type CommittedInsert,
+  type InsertStep,
+  type Inserts,
+  insertRecord,
+  insertsInto,
+  isRunning,
+  lastUpsertOf,
+  mayHaveSealed,
+  type OpenInsert,
+  openInsert,
+} from './transactions/inserts.ts';
+export { kindOfTable } from './views/decide-view.ts';
+export { isCurrentRefresh } from './views/fold-views.ts';
+export {
+  allViewsOf,
+  backfilledBins,
+  downsampledViews,
+  finalBefore,
+  finalBins,
+  ignoredBins,
+  isDownsampled,
+  isMaterialized,
+  isNeededByView,
+  type KnownHotRows,
+  liveBins,
+  type MaterializedView,
+  pendingBins,
+  sealedSpans,
+  storedRetention,
+  timesOf,
+  viewsOf,
+} from './views/materialized-views.ts';
+export { binsToReopen } from './views/reopened-bins.ts';
 export {
   type CreateView,
   type DropView,
@@ -216,6 +216,6 @@ export {
   type RefreshStarted,
   VIEW_MEASURE_NAME,
   type ViewColumn,
-} from './view.ts';
-export { binAt, binCount, binsAround, longestBinMs, type ViewBins } from './view-bins.ts';
-export { dependencyError } from './view-dependencies.ts';
+} from './views/view.ts';
+export { binAt, binCount, binsAround, longestBinMs, type ViewBins } from './views/view-bins.ts';
+export { dependencyError } from './views/view-dependencies.ts';

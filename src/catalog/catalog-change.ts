@@ -11,8 +11,8 @@ import {
 } from '../tiles/api.ts';
 import type { CatalogChange, TileChanges } from './catalog.ts';
 import { type CatalogState, tableOf, tablesOfAccount } from './catalog-state.ts';
-import type { SingleRecord, TileRecord, TileSealedRecord } from './records.ts';
-import { tilesOf } from './tile-commit.ts';
+import type { SingleRecord, TileRecord, TileSealedRecord } from './log/records.ts';
+import { tilesOf } from './tiles/tile-commit.ts';
 
 export function changesOf(
   before: CatalogState,

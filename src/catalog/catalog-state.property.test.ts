@@ -6,39 +6,39 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { scaled } from '../../test/harness/scale.ts';
-import { catalogModel } from './catalog-model.ts';
+import {
+  decideBatchLoadStep,
+  decideCreateBatchLoad,
+  decideResumeBatchLoad,
+} from './accounts/decide-batch-load.ts';
+import {
+  decideCreateScheduledQuery,
+  decideDeleteScheduledQuery,
+  decideScheduledRun,
+  decideSwitchScheduledQuery,
+} from './accounts/decide-scheduled-query.ts';
 import {
   type AccountState,
   accountState,
   type CatalogState,
   EMPTY_CATALOG,
 } from './catalog-state.ts';
-import { decideAlterTable } from './decide-alter-table.ts';
-import {
-  decideBatchLoadStep,
-  decideCreateBatchLoad,
-  decideResumeBatchLoad,
-} from './decide-batch-load.ts';
+import type { Decision } from './decision.ts';
+import { foldCatalog } from './fold-catalog.ts';
+import { recordOf } from './folded-account.ts';
+import { catalogModel } from './log/catalog-model.ts';
+import type { AccountRecord, CatalogRecord, TableChange } from './log/records.ts';
+import { decideAlterTable } from './tables/decide-alter-table.ts';
 import {
   decideCreateDatabase,
   decideDeleteDatabase,
   decideGiveDatabase,
   decideUpdateDatabase,
-} from './decide-database.ts';
-import {
-  decideCreateScheduledQuery,
-  decideDeleteScheduledQuery,
-  decideScheduledRun,
-  decideSwitchScheduledQuery,
-} from './decide-scheduled-query.ts';
-import { decideCreateTable, decideDeleteTable, decideUpdateTable } from './decide-table.ts';
-import { decideTags } from './decide-tags.ts';
-import type { Decision } from './decision.ts';
-import { type AccountKey, OWN_ACCOUNT } from './entries.ts';
-import { foldCatalog } from './fold-catalog.ts';
-import { recordOf } from './folded-account.ts';
-import type { AccountRecord, CatalogRecord, TableChange } from './records.ts';
-import { SchemaBuilder } from './schema-builder.ts';
+} from './tables/decide-database.ts';
+import { decideCreateTable, decideDeleteTable, decideUpdateTable } from './tables/decide-table.ts';
+import { decideTags } from './tables/decide-tags.ts';
+import { type AccountKey, OWN_ACCOUNT } from './tables/entries.ts';
+import { SchemaBuilder } from './tables/schema-builder.ts';
 
 const accountId = '000000000000';
 const atMs = 1_700_000_000_000;

@@ -14,17 +14,17 @@
 
 import { assertDefined } from '../base/assert.ts';
 import type { DatabaseId, ShardId, TableId, TileId } from '../base/brand.ts';
-import { PersistentMap } from '../base/persistent-map.ts';
+import { PersistentMap } from '../base/collections/persistent-map.ts';
 import { type ShardLayout, TileIndex } from '../tiles/api.ts';
-import { type AccountSettings, INITIAL_ACCOUNT_SETTINGS } from './account-settings.ts';
-import type { AccountKey, DatabaseEntry, TableEntry } from './entries.ts';
-import type { Erasure } from './erasures.ts';
-import type { BatchLoads } from './fold-batch-loads.ts';
-import type { ScheduledQueries } from './fold-scheduled-queries.ts';
-import { type Inserts, NO_INSERTS } from './inserts.ts';
-import type { Placement } from './placement.ts';
-import type { EpochKey } from './read-set.ts';
-import type { UserEntry } from './user.ts';
+import { type AccountSettings, INITIAL_ACCOUNT_SETTINGS } from './accounts/account-settings.ts';
+import type { BatchLoads } from './accounts/fold-batch-loads.ts';
+import type { ScheduledQueries } from './accounts/fold-scheduled-queries.ts';
+import type { Placement } from './accounts/placement.ts';
+import type { UserEntry } from './accounts/user.ts';
+import type { AccountKey, DatabaseEntry, TableEntry } from './tables/entries.ts';
+import type { Erasure } from './tiles/erasures.ts';
+import type { EpochKey } from './tiles/read-set.ts';
+import { type Inserts, NO_INSERTS } from './transactions/inserts.ts';
 
 /** The state shared by all accounts. */
 interface SharedState extends ShardLayout {

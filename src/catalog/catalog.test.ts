@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { newCatalog, START_MS } from '../../test/support/new-catalog.ts';
+import { newCatalog, START_MS } from '../../test/support/components/new-catalog.ts';
 import type { CatalogChange } from './catalog.ts';
 
 const REGION = 'eu-west-1';

@@ -7,32 +7,39 @@
  */
 
 import type { GenerationId, LogIndex, ShardId, TableId, TileId } from '../base/brand.ts';
-import type { AccountSettings, AccountSettingsUpdate } from './account-settings.ts';
+import type { AccountSettings, AccountSettingsUpdate } from './accounts/account-settings.ts';
 import type {
   BatchLoadEntry,
   BatchLoadStatus,
   BatchLoadStep,
   CreateBatchLoad,
-} from './batch-load.ts';
-import type { AccountState, CatalogState } from './catalog-state.ts';
-import type { Decision } from './decision.ts';
-import type { DatabaseEntry, MagneticWrites, Retention, TableEntry, Tag, Tags } from './entries.ts';
-import type { ErasureProgress } from './erasures.ts';
-import type { DescribedMetric } from './metric-descriptions.ts';
-import type { CommitsSince } from './recent-commits.ts';
-import type { CatalogRecord, TableChange, TileRecord, Transaction } from './records.ts';
-import type { SavedView } from './saved-view.ts';
+} from './accounts/batch-load.ts';
+import type { SavedView } from './accounts/saved-view.ts';
 import type {
   ScheduledQueryDefinition,
   ScheduledQueryEntry,
   ScheduledRun,
-} from './scheduled-query.ts';
-import type { ExtendOutcome } from './schema-additions.ts';
-import type { SchemaAdditions } from './table-schema.ts';
-import type { TableTraits } from './table-traits.ts';
-import type { NameCounts } from './unused-names.ts';
-import type { SharedPolicy, UserEntry } from './user.ts';
-import type { CreateView, DropView } from './view.ts';
+} from './accounts/scheduled-query.ts';
+import type { SharedPolicy, UserEntry } from './accounts/user.ts';
+import type { AccountState, CatalogState } from './catalog-state.ts';
+import type { Decision } from './decision.ts';
+import type { TableTraits } from './kinds/table-traits.ts';
+import type { CatalogRecord, TableChange, TileRecord, Transaction } from './log/records.ts';
+import type {
+  DatabaseEntry,
+  MagneticWrites,
+  Retention,
+  TableEntry,
+  Tag,
+  Tags,
+} from './tables/entries.ts';
+import type { DescribedMetric } from './tables/metric-descriptions.ts';
+import type { ExtendOutcome } from './tables/schema-additions.ts';
+import type { SchemaAdditions } from './tables/table-schema.ts';
+import type { NameCounts } from './tables/unused-names.ts';
+import type { ErasureProgress } from './tiles/erasures.ts';
+import type { CommitsSince } from './transactions/recent-commits.ts';
+import type { CreateView, DropView } from './views/view.ts';
 
 export interface CreateDatabase {
   readonly name: string;

@@ -1,15 +1,12 @@
 /** Applies records to the state of one account: databases, tables, tags and so on. */
 import { assert, assertDefined, assertNever } from '../base/assert.ts';
 import type { DatabaseId, TableId, TileId } from '../base/brand.ts';
-import { withoutAll } from '../base/intervals.ts';
-import { PersistentMap } from '../base/persistent-map.ts';
+import { PersistentMap } from '../base/collections/persistent-map.ts';
+import { withoutAll } from '../base/numbers/intervals.ts';
 import { emptyTree } from '../tiles/api.ts';
+import { foldBatchLoads } from './accounts/fold-batch-loads.ts';
+import { foldScheduledQueries, scheduledQueryOf } from './accounts/fold-scheduled-queries.ts';
 import { type AccountState, databaseOf, tableOf, withTable } from './catalog-state.ts';
-import type { DatabaseEntry, TableEntry } from './entries.ts';
-import { foldBatchLoads } from './fold-batch-loads.ts';
-import { foldScheduledQueries, scheduledQueryOf } from './fold-scheduled-queries.ts';
-import { withStale } from './fold-views.ts';
-import { pendingBins } from './materialized-views.ts';
 import type {
   AccountRecord,
   DatabaseCreated,
@@ -19,11 +16,14 @@ import type {
   TableUpdated,
   TagsChanged,
   ViewCreated,
-} from './records.ts';
-import { TableSchema } from './table-schema.ts';
-import { tagsOf, withTags } from './tags.ts';
-import { downsampledSchema, storedSchema } from './view.ts';
-import { dependenciesOf } from './view-dependencies.ts';
+} from './log/records.ts';
+import type { DatabaseEntry, TableEntry } from './tables/entries.ts';
+import { TableSchema } from './tables/table-schema.ts';
+import { tagsOf, withTags } from './tables/tags.ts';
+import { withStale } from './views/fold-views.ts';
+import { pendingBins } from './views/materialized-views.ts';
+import { downsampledSchema, storedSchema } from './views/view.ts';
+import { dependenciesOf } from './views/view-dependencies.ts';
 
 export function changedAccount(state: AccountState, record: AccountRecord): AccountState {
   switch (record.kind) {

@@ -9,6 +9,7 @@
 import { assert } from '../base/assert.ts';
 import { CHANGES_REMEMBERED_MAX, REPLACING_LOADS_MAX } from '../base/limits/write.ts';
 import { generationsOf } from '../tiles/api.ts';
+import { foldPlaced, foldReceived } from './accounts/fold-placement.ts';
 import {
   type AccountState,
   accountState,
@@ -18,16 +19,8 @@ import {
   tableOf,
   withTable,
 } from './catalog-state.ts';
-import { type AccountKey, type DatabaseEntry, OWN_ACCOUNT } from './entries.ts';
-import { withProgress, withRequest } from './erasures.ts';
 import { changedAccount } from './fold-account.ts';
-import { foldExpiry } from './fold-expiry.ts';
-import { foldPlaced, foldReceived } from './fold-placement.ts';
-import { foldTiles } from './fold-tiles.ts';
-import { foldViews } from './fold-views.ts';
-import { withMark } from './format-mark.ts';
-import { withInsertStep, withoutInsertsInto, withSealedRows } from './inserts.ts';
-import type { EpochKey } from './read-set.ts';
+import { withMark } from './log/format-mark.ts';
 import {
   type AccountRecord,
   type CatalogRecord,
@@ -35,8 +28,15 @@ import {
   type RowsChanged,
   type TileSealedRecord,
   TRANSACTION_FORMAT,
-} from './records.ts';
-import { checkReadSet } from './tile-commit.ts';
+} from './log/records.ts';
+import { type AccountKey, type DatabaseEntry, OWN_ACCOUNT } from './tables/entries.ts';
+import { withProgress, withRequest } from './tiles/erasures.ts';
+import { foldTiles } from './tiles/fold-tiles.ts';
+import type { EpochKey } from './tiles/read-set.ts';
+import { checkReadSet } from './tiles/tile-commit.ts';
+import { withInsertStep, withoutInsertsInto, withSealedRows } from './transactions/inserts.ts';
+import { foldExpiry } from './views/fold-expiry.ts';
+import { foldViews } from './views/fold-views.ts';
 
 export function foldCatalog(state: CatalogState, record: CatalogRecord): CatalogState {
   switch (record.kind) {

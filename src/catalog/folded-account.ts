@@ -6,21 +6,37 @@
 import { assertDefined } from '../base/assert.ts';
 import type { LogIndex, TableId } from '../base/brand.ts';
 import { ServiceError, validation } from '../base/errors.ts';
-import { markersOf, ownerOf } from '../base/metric-names.ts';
+import { markersOf, ownerOf } from '../base/rows/metric-names.ts';
 import type { Clock } from '../host/clock.ts';
 import { randomHex, systemRandom } from '../host/random.ts';
 import {
   type AccountSettings,
   type AccountSettingsUpdate,
   updatedSettings,
-} from './account-settings.ts';
-import { parseArn } from './arn.ts';
+} from './accounts/account-settings.ts';
 import type {
   BatchLoadEntry,
   BatchLoadStatus,
   BatchLoadStep,
   CreateBatchLoad,
-} from './batch-load.ts';
+} from './accounts/batch-load.ts';
+import {
+  decideBatchLoadStep,
+  decideCreateBatchLoad,
+  decideResumeBatchLoad,
+  findBatchLoad,
+  missingBatchLoad,
+} from './accounts/decide-batch-load.ts';
+import {
+  decideCreateScheduledQuery,
+  decideDeleteScheduledQuery,
+  decideScheduledRun,
+  decideSwitchScheduledQuery,
+  findScheduledQuery,
+} from './accounts/decide-scheduled-query.ts';
+import { type SavedView, withoutView, withView } from './accounts/saved-view.ts';
+import type { ScheduledQueryEntry } from './accounts/scheduled-query.ts';
+import { parseArn } from './arn.ts';
 import type {
   AccountCatalog,
   AlterTable,
@@ -39,29 +55,35 @@ import type {
   UpdateTable,
 } from './catalog.ts';
 import { type AccountState, accountState, type CatalogState, findTable } from './catalog-state.ts';
-import { decideAlterTable } from './decide-alter-table.ts';
+import type { Decision } from './decision.ts';
+import { changedAccount } from './fold-account.ts';
+import { decideMarkers } from './kinds/decide-markers.ts';
+import { orphanedMarkers } from './kinds/marker-tables.ts';
 import {
-  decideBatchLoadStep,
-  decideCreateBatchLoad,
-  decideResumeBatchLoad,
-  findBatchLoad,
-  missingBatchLoad,
-} from './decide-batch-load.ts';
+  listBatchLoads,
+  listDatabases,
+  listScheduledQueries,
+  listTables,
+  listTags,
+} from './list.ts';
+import { needsVersion2 } from './log/record-versions.ts';
+import type { AccountRecord, CatalogRecord } from './log/records.ts';
+import {
+  EXPIRY_FORMAT,
+  METRICS_FORMAT,
+  type SingleRecord,
+  TRANSACTION_FORMAT,
+  transactionOf,
+} from './log/records.ts';
+import { missingDatabase, missingResource } from './missing.ts';
+import { decideAlterTable } from './tables/decide-alter-table.ts';
 import {
   decideCreateDatabase,
   decideDefaultRetention,
   decideDeleteDatabase,
   decideGiveDatabase,
   decideUpdateDatabase,
-} from './decide-database.ts';
-import { decideMarkers } from './decide-markers.ts';
-import {
-  decideCreateScheduledQuery,
-  decideDeleteScheduledQuery,
-  decideScheduledRun,
-  decideSwitchScheduledQuery,
-  findScheduledQuery,
-} from './decide-scheduled-query.ts';
+} from './tables/decide-database.ts';
 import {
   decideCreateTable,
   decideDeleteTable,
@@ -69,10 +91,9 @@ import {
   decideForgetTable,
   decideUpdateTable,
   requireTable,
-} from './decide-table.ts';
-import { decideCompleteRestore, decideStartRestore } from './decide-table-restore.ts';
-import { decideTags, resolveArn } from './decide-tags.ts';
-import type { Decision } from './decision.ts';
+} from './tables/decide-table.ts';
+import { decideCompleteRestore, decideStartRestore } from './tables/decide-table-restore.ts';
+import { decideTags, resolveArn } from './tables/decide-tags.ts';
 import {
   type AccountKey,
   type DatabaseEntry,
@@ -81,31 +102,10 @@ import {
   type TableEntry,
   type Tag,
   type Tags,
-} from './entries.ts';
-import { changedAccount } from './fold-account.ts';
-import { kmsKeyArn } from './kms-key.ts';
-import {
-  listBatchLoads,
-  listDatabases,
-  listScheduledQueries,
-  listTables,
-  listTags,
-} from './list.ts';
-import { orphanedMarkers } from './marker-tables.ts';
-import { type DescribedMetric, descriptionComments } from './metric-descriptions.ts';
-import { missingDatabase, missingResource } from './missing.ts';
-import { needsVersion2 } from './record-versions.ts';
-import type { AccountRecord, CatalogRecord } from './records.ts';
-import {
-  EXPIRY_FORMAT,
-  METRICS_FORMAT,
-  type SingleRecord,
-  TRANSACTION_FORMAT,
-  transactionOf,
-} from './records.ts';
-import { type SavedView, withoutView, withView } from './saved-view.ts';
-import type { ScheduledQueryEntry } from './scheduled-query.ts';
-import { type NameCounts, unusedNamesComment } from './unused-names.ts';
+} from './tables/entries.ts';
+import { kmsKeyArn } from './tables/kms-key.ts';
+import { type DescribedMetric, descriptionComments } from './tables/metric-descriptions.ts';
+import { type NameCounts, unusedNamesComment } from './tables/unused-names.ts';
 
 export interface FoldedAccountOptions {
   readonly accountId: string;

@@ -17,19 +17,15 @@ import {
   OutcomeUnknown,
   RecordTooLarge,
 } from '../substrate/metadata/api.ts';
-import { crossesFence } from './account-fence.ts';
+import { crossesFence } from './accounts/account-fence.ts';
+import { accountIsMoving } from './accounts/placement.ts';
 import type { AccountCatalog, Catalog, CatalogChange } from './catalog.ts';
 import { changesOf } from './catalog-change.ts';
 import type { CatalogState } from './catalog-state.ts';
 import type { Decision } from './decision.ts';
-import { type AccountKey, OWN_ACCOUNT, type TableEntry } from './entries.ts';
-import type { ErasureProgress } from './erasures.ts';
 import { foldCatalog } from './fold-catalog.ts';
 import { FoldedAccount } from './folded-account.ts';
-import { lacksMark, markOf } from './format-mark.ts';
-import { accountIsMoving } from './placement.ts';
-import type { EpochKey } from './read-set.ts';
-import { type CommitsSince, RecentCommits } from './recent-commits.ts';
+import { lacksMark, markOf } from './log/format-mark.ts';
 import {
   type CatalogRecord,
   type RowsChanged,
@@ -37,11 +33,15 @@ import {
   type TileRecord,
   type Transaction,
   transactionOf,
-} from './records.ts';
-import type { ExtendOutcome } from './schema-additions.ts';
-import { SchemaExtender } from './schema-extender.ts';
-import type { SchemaAdditions } from './table-schema.ts';
-import { areEpochsCurrent, CommitConflict, readSetOf, tilesOf } from './tile-commit.ts';
+} from './log/records.ts';
+import { type AccountKey, OWN_ACCOUNT, type TableEntry } from './tables/entries.ts';
+import type { ExtendOutcome } from './tables/schema-additions.ts';
+import { SchemaExtender } from './tables/schema-extender.ts';
+import type { SchemaAdditions } from './tables/table-schema.ts';
+import type { ErasureProgress } from './tiles/erasures.ts';
+import type { EpochKey } from './tiles/read-set.ts';
+import { areEpochsCurrent, CommitConflict, readSetOf, tilesOf } from './tiles/tile-commit.ts';
+import { type CommitsSince, RecentCommits } from './transactions/recent-commits.ts';
 
 export interface CatalogOptions {
   readonly metadata: Metadata<CatalogState, CatalogRecord>;

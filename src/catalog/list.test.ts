@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { newCatalog } from '../../test/support/new-catalog.ts';
-import { hash32 } from '../base/hash.ts';
+import { newCatalog } from '../../test/support/components/new-catalog.ts';
+import { hash32 } from '../base/bytes/hash.ts';
 import type { Catalog, Page, PageRequest } from './catalog.ts';
 
 const region = 'us-east-1';

@@ -2,22 +2,24 @@
  * The List operations return names in ascending order, page by page. A token contains the last name
  * of its page, so a page costs one binary search and its own items.
  */
+
 import { assertDefined } from '../base/assert.ts';
+import { hash32 } from '../base/bytes/hash.ts';
+import { validation } from '../base/errors.ts';
 import { BATCH_LOADS_PAGE_MAX } from '../base/limits/batch-load.ts';
 import {
   LIST_PAGE_MAX,
   SCHEDULED_QUERIES_PAGE_MAX,
   TAGS_PAGE_MAX,
 } from '../base/limits/catalog.ts';
-import type { BatchLoadEntry, BatchLoadStatus } from './batch-load.ts';
+import type { BatchLoadEntry, BatchLoadStatus } from './accounts/batch-load.ts';
+import { scheduledQueryOf } from './accounts/fold-scheduled-queries.ts';
+import type { ScheduledQueryEntry } from './accounts/scheduled-query.ts';
 import type { Page, PageRequest } from './catalog.ts';
 import { type AccountState, tableOf } from './catalog-state.ts';
-import type { DatabaseEntry, TableEntry, Tag, Tags } from './entries.ts';
-import { scheduledQueryOf } from './fold-scheduled-queries.ts';
-import { listedTables } from './marker-tables.ts';
+import { listedTables } from './kinds/marker-tables.ts';
 import { missingDatabase } from './missing.ts';
-import { decodePageToken, encodePageToken } from './page-token.ts';
-import type { ScheduledQueryEntry } from './scheduled-query.ts';
+import type { DatabaseEntry, TableEntry, Tag, Tags } from './tables/entries.ts';
 
 export function listDatabases(state: AccountState, page: PageRequest): Page<DatabaseEntry> {
   const { max = LIST_PAGE_MAX } = page;
@@ -134,4 +136,45 @@ function firstNotBefore(sorted: readonly string[], text: string): number {
     else hi = middle;
   }
   return lo;
+}
+
+/**
+ * Encodes and decodes the opaque NextToken of the List operations:
+ *
+ *     base64url( JSON [scope, after…] )  "."  hash32 of it, in base 36
+ *
+ * `scope` identifies the list by the database's ID, so a token is not valid for a new database with
+ * the name of a deleted one. `after` is the last item of the page, so listing resumes correctly
+ * despite concurrent creates and deletes. The hash only detects corruption.
+ */
+export function encodePageToken(scope: string, after: readonly string[]): string {
+  const text = Buffer.from(JSON.stringify([scope, ...after])).toString('base64url');
+  return `${text}.${hash32(text).toString(36)}`;
+}
+
+/**
+ * Returns the `after` that encodePageToken() was given for the same scope. Throws
+ * ValidationException for any other token.
+ */
+export function decodePageToken(token: string, scope: string): readonly string[] {
+  const [text = '', check, ...more] = token.split('.');
+  if (check !== hash32(text).toString(36) || more.length > 0) throw invalidToken();
+  const [of, ...after] = parseStrings(Buffer.from(text, 'base64url').toString());
+  if (of !== scope) throw invalidToken();
+  return after;
+}
+
+/** Clients can compute the hash, so a token with a valid hash is still untrusted input. */
+function parseStrings(json: string): readonly string[] {
+  try {
+    const value: unknown = JSON.parse(json);
+    return Array.isArray(value) && value.every((text) => typeof text === 'string') ? value : [];
+  } catch (error) {
+    if (error instanceof SyntaxError) return [];
+    throw error;
+  }
+}
+
+function invalidToken() {
+  return validation('Invalid NextToken.');
 }

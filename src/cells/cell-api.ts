@@ -6,7 +6,7 @@ import { createHmac } from 'node:crypto';
 import type { TableId, TileId } from '../base/brand.ts';
 import type { AccountDefinition, CompletedStatements, Phase, Placement } from '../catalog/api.ts';
 import type { AccessKey } from '../host/credentials.ts';
-import type { HttpPost } from '../host/http-post.ts';
+import type { HttpPost } from '../host/network/http-post.ts';
 import type { FileHeaders } from '../substrate/buckets/api.ts';
 import type { DeletedRowsJson, NamedFile, TileObjectJson } from '../tiles/api.ts';
 

@@ -3,8 +3,8 @@
 import { availableParallelism } from 'node:os';
 import { type Config, type ConfigSources, readConfig } from '../host/config/config.ts';
 import { ConfigError } from '../host/config/config-error.ts';
-import { machineMemory } from '../host/memory-limit.ts';
-import { canPostSockets } from '../host/thread-messages.ts';
+import { machineMemory } from '../host/memory/memory-limit.ts';
+import { canPostSockets } from '../host/threads/thread-messages.ts';
 import { CommandError, EXIT, exitWith } from './exit.ts';
 
 /** Exits with a usage error if a setting is invalid. */

@@ -3,7 +3,7 @@
  * stdout, so that `eval "$(tessera env)"` works.
  */
 import { resolve } from 'node:path';
-import { OWN_COMMAND } from '../host/own-command.ts';
+import { OWN_COMMAND } from '../host/process/own-command.ts';
 import { regionInUse } from './client.ts';
 import { defaultDirectory } from './endpoint-flags.ts';
 import { CommandError, EXIT, exitWith } from './exit.ts';

@@ -1,6 +1,6 @@
 /** Stable exit codes, and the error type for failures that are reported as a one-line message. */
 
-import { endProcess } from '../host/end-process.ts';
+import { endProcess } from '../host/process/end-process.ts';
 
 export const EXIT = {
   ok: 0,

@@ -1,5 +1,5 @@
 /** Explains why a request failed, in a sentence for the terminal that names the address. */
-import { OWN_COMMAND } from '../host/own-command.ts';
+import { OWN_COMMAND } from '../host/process/own-command.ts';
 import type { ServerAddress } from './client.ts';
 import { CommandError, EXIT } from './exit.ts';
 

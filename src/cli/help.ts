@@ -1,7 +1,7 @@
 /** Helpers for the `--help` output of all commands. */
 import { type Argument, Option } from 'commander';
 import { FLAG_ALIASES } from '../host/config/aliases.ts';
-import { OWN_COMMAND } from '../host/own-command.ts';
+import { OWN_COMMAND } from '../host/process/own-command.ts';
 
 /**
  * Formats the examples at the top of a command's help, using the name the program was invoked by.

@@ -5,7 +5,7 @@
 import { Argument, Command } from 'commander';
 import { unknownSettings } from '../host/config/environment.ts';
 import { environmentName, groupedOptions } from '../host/config/options.ts';
-import { VERSION } from '../host/version.ts';
+import { VERSION } from '../host/process/version.ts';
 import { addBackup } from './backup-commands.ts';
 import { addCells } from './cells-commands.ts';
 import { COMPLETE_COMMAND, SCRIPTS, type Shell } from './completion/scripts.ts';

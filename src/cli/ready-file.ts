@@ -14,8 +14,8 @@
 import { rmSync } from 'node:fs';
 import type { Config } from '../host/config/config.ts';
 import type { AccessKey } from '../host/credentials.ts';
+import { replaceFile } from '../host/files/replace-file.ts';
 import type { Logger } from '../host/logger.ts';
-import { replaceFile } from '../host/replace-file.ts';
 
 const OWNER_ONLY = 0o600;
 /** Addresses that a server can listen on, but that clients cannot connect to everywhere. */

@@ -3,7 +3,7 @@
  * workbook must be the only output, so each further result becomes another sheet of it.
  */
 
-import { sumOf } from '../base/arithmetic.ts';
+import { sumOf } from '../base/numbers/arithmetic.ts';
 import { type ColumnHead, formulaCount, type TextRow } from '../codecs/text/api.ts';
 import { ExcelLimitError, newWorkbook, type WorkbookWriter } from '../codecs/xlsx/api.ts';
 import { CommandError, EXIT } from './exit.ts';

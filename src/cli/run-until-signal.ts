@@ -5,11 +5,12 @@
  * accepted. A second signal exits immediately. A forked server sends `ready` to its parent and
  * stops when the parent exits. A server started by npm stops when npm exits.
  */
-import { tuneForServing } from '../host/compiler.ts';
-import { endProcess } from '../host/end-process.ts';
+
 import type { Logger } from '../host/logger.ts';
+import { tuneForServing } from '../host/process/compiler.ts';
+import { endProcess } from '../host/process/end-process.ts';
 import { systemTimers } from '../host/timers.ts';
-import { StartFailure } from '../server/start-failure.ts';
+import { StartFailure } from '../server/processes/start-failure.ts';
 import { CommandError, EXIT, exitWith } from './exit.ts';
 import { onceNpmIsGone } from './processes/npm-parent.ts';
 import type { Started } from './started.ts';

@@ -16,9 +16,9 @@ import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import type { Config } from '../host/config/config.ts';
 import type { AccessKey } from '../host/credentials.ts';
+import { replaceFile } from '../host/files/replace-file.ts';
 import type { Logger } from '../host/logger.ts';
-import { type ProcessIdentity, systemProcesses } from '../host/process-table.ts';
-import { replaceFile } from '../host/replace-file.ts';
+import { type ProcessIdentity, systemProcesses } from '../host/process/process-table.ts';
 import type { OwnCertificate } from '../host/tls/certificate.ts';
 
 export interface RunningServer {

@@ -10,10 +10,10 @@ import { retiredSettings, unknownSettings } from '../host/config/environment.ts'
 import { memoryShares, memoryWarning } from '../host/config/memory-plan.ts';
 import type { AccessKey } from '../host/credentials.ts';
 import { createLogger, type Logger } from '../host/logger.ts';
-import { nodeWarning } from '../host/node-support.ts';
-import { OWN_COMMAND } from '../host/own-command.ts';
-import { VERSION } from '../host/version.ts';
-import { type RunningServer, startServer } from '../server/server.ts';
+import { nodeWarning } from '../host/process/node-support.ts';
+import { OWN_COMMAND } from '../host/process/own-command.ts';
+import { VERSION } from '../host/process/version.ts';
+import { type RunningServer, startServer } from '../server/processes/server.ts';
 import { checkedConfig } from './checked-config.ts';
 import { EXIT } from './exit.ts';
 import {
@@ -67,20 +67,20 @@ async function start(deps: StartDeps): Promise<Started> {
 
 async function startOne(config: Config, logger: Logger): Promise<Started & ReadyServer> {
   if (config.cellsFile !== undefined && config.cell === undefined) {
-    const { startDiscovery } = await import('../server/discovery-server.ts');
+    const { startDiscovery } = await import('../server/processes/discovery-server.ts');
     const discovery = await startDiscovery(config, logger);
     const { url } = discovery;
     return { url, banner: discoveryBanner(config, url), stop: () => discovery.stop() };
   }
   if (config.cluster?.role === 'gateway') {
-    const { startGateway } = await import('../server/gateway-server.ts');
+    const { startGateway } = await import('../server/processes/gateway-server.ts');
     const gateway = await startGateway(config, logger);
     const { url } = gateway;
     return { url, banner: gatewayBanner(config, url), stop: () => gateway.stop() };
   }
   logMemoryBudgets(config, logger);
   if (config.cluster?.role === 'worker') {
-    const { startWorker } = await import('../server/worker-server.ts');
+    const { startWorker } = await import('../server/processes/worker-server.ts');
     const worker = await startWorker(config, logger);
     const { url } = worker;
     return { url, banner: workerBanner(config, url), stop: () => worker.stop() };

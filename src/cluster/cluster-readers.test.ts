@@ -3,7 +3,7 @@
 import { once } from 'node:events';
 import { serialize } from 'node:v8';
 import { afterEach, expect, it, vi } from 'vitest';
-import { InProcessBus } from '../../test/support/in-process-bus.ts';
+import { InProcessBus } from '../../test/support/components/in-process-bus.ts';
 import type { GenerationId, LogIndex, Nanos, ShardId } from '../base/brand.ts';
 import { WORKER_SILENCE_MS } from '../base/limits/cluster.ts';
 import { systemClock } from '../host/clock.ts';

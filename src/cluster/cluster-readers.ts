@@ -13,11 +13,11 @@
  * objects for this process, and serve hot rows through the fallback protocol (common-rows.ts).
  */
 import { deserialize, serialize } from 'node:v8';
-import { sumOf } from '../base/arithmetic.ts';
 import type { ShardId } from '../base/brand.ts';
 import { MEMBER_HEARTBEAT_MS, WORKER_SILENCE_MS } from '../base/limits/cluster.ts';
+import { sumOf } from '../base/numbers/arithmetic.ts';
 import type { Clock } from '../host/clock.ts';
-import type { HttpPost } from '../host/http-post.ts';
+import type { HttpPost } from '../host/network/http-post.ts';
 import type { Timers } from '../host/timers.ts';
 import {
   FRAGMENT_FORMAT,
@@ -137,7 +137,7 @@ export class ClusterReaders implements RemoteReaders {
     return deserialize(response) as FragmentsResponse;
   }
 
-  /** The messages are those of maintenance/remote-compaction.ts. */
+  /** The messages are those of maintenance/objects/remote-compaction.ts. */
   compact(worker: string, body: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
     const path = `${MEMBER_COMPACTION_PATH}?format=${FRAGMENT_FORMAT}`;
     return this.#post(worker, { path, body }, signal);

@@ -2,8 +2,8 @@
 
 import { deserialize } from 'node:v8';
 import { expect, test } from 'vitest';
-import { FIRST_RELEASE } from '../../test/support/first-release-rows.ts';
-import { ALL_TIME, readRows, rowText } from '../../test/support/memory-model.ts';
+import { FIRST_RELEASE } from '../../test/support/inputs/first-release-rows.ts';
+import { ALL_TIME, readRows, rowText } from '../../test/support/models/memory-model.ts';
 import { assertDefined } from '../base/assert.ts';
 import { createMemoryStore } from '../memory/api.ts';
 import type { Fragment } from '../operators/api.ts';

@@ -13,9 +13,9 @@
  * their heartbeats, so a change needs a new BATCH_FORMAT.
  */
 import { deserialize, serialize } from 'node:v8';
-import { copyBytes, dataViewOf } from '../base/byte-ranges.ts';
-import { BytesCache } from '../base/bytes-cache.ts';
-import { seriesCaches } from '../host/series-cache-limits.ts';
+import { copyBytes, dataViewOf } from '../base/bytes/byte-ranges.ts';
+import { BytesCache } from '../base/bytes/bytes-cache.ts';
+import { seriesCaches } from '../host/memory/series-cache-limits.ts';
 import {
   chargeSeries,
   MeasureShape,

@@ -1,7 +1,7 @@
 /** Tests how a gateway chooses among members with roles, by where a table's rows are. */
 import { expect, onTestFinished, test } from 'vitest';
-import { InProcessBus } from '../../test/support/in-process-bus.ts';
-import { newCatalog } from '../../test/support/new-catalog.ts';
+import { InProcessBus } from '../../test/support/components/in-process-bus.ts';
+import { newCatalog } from '../../test/support/components/new-catalog.ts';
 import { systemTimers } from '../host/timers.ts';
 import { MemberChoice } from './member-choice.ts';
 import { MEMBER_ROLE } from './members.ts';

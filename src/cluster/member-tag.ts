@@ -2,7 +2,7 @@
  * The id of a query begins with a tag of the member that runs it. So any member can forward a
  * request for the next page, or one to cancel the query.
  */
-import { hash32 } from '../base/hash.ts';
+import { hash32 } from '../base/bytes/hash.ts';
 
 const ALPHABET = 'ABCDEFGHIJKLMNOPQRSTUVWXYZ234567';
 const LENGTH = 6;

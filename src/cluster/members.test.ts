@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { InProcessBus } from '../../test/support/in-process-bus.ts';
+import { InProcessBus } from '../../test/support/components/in-process-bus.ts';
 import { MEMBER_SILENCE_MS, MEMBER_UPGRADE_MS_MAX } from '../base/limits/cluster.ts';
 import { systemClock } from '../host/clock.ts';
 import { systemTimers } from '../host/timers.ts';

@@ -45,7 +45,7 @@ export interface Member {
   readonly partsFormat?: number | undefined;
   /** Its BATCH_FORMAT (forwarded-batch.ts); undefined up to version 0.4.0. */
   readonly batchFormat?: number | undefined;
-  /** The RECORDS_FORMAT that it supports (catalog/records.ts). */
+  /** The RECORDS_FORMAT that it supports (catalog/log/records.ts). */
   readonly recordsFormat: number;
 }
 

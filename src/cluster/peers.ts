@@ -19,7 +19,7 @@ import {
 } from '../base/limits/cluster.ts';
 import { RECORDS_PER_WRITE_MAX } from '../base/limits/write.ts';
 import type { Catalog } from '../catalog/api.ts';
-import type { HttpPost, HttpPostResponse } from '../host/http-post.ts';
+import type { HttpPost, HttpPostResponse } from '../host/network/http-post.ts';
 import { abortAfter, type Timers } from '../host/timers.ts';
 import type {
   OtherOwners,

@@ -10,7 +10,7 @@
  */
 import { assertDefined } from '../base/assert.ts';
 import type { ShardId } from '../base/brand.ts';
-import { hash32 } from '../base/hash.ts';
+import { hash32 } from '../base/bytes/hash.ts';
 
 export function placeShards(
   shards: number,

@@ -3,7 +3,7 @@
  * request is aborted when the peer is known to be down, for example from missed heartbeats.
  */
 import { SHARD_WATCH_MS } from '../base/limits/cluster.ts';
-import type { HttpPost, HttpPostResponse } from '../host/http-post.ts';
+import type { HttpPost, HttpPostResponse } from '../host/network/http-post.ts';
 import type { Timers } from '../host/timers.ts';
 
 /** Rejects if the response is incomplete, the signal is aborted, or `isAlive` returns false. */

@@ -1,6 +1,6 @@
 /** Tests what a query waits for before it reads rows. */
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { InProcessBus } from '../../test/support/in-process-bus.ts';
+import { InProcessBus } from '../../test/support/components/in-process-bus.ts';
 import {
   batchOf,
   columnTypes,
@@ -8,7 +8,7 @@ import {
   seriesNamed,
   TABLE,
   TILE,
-} from '../../test/support/memory-model.ts';
+} from '../../test/support/models/memory-model.ts';
 import type { ShardId } from '../base/brand.ts';
 import type { Catalog } from '../catalog/api.ts';
 import { systemClock } from '../host/clock.ts';

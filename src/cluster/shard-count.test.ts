@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from 'vitest';
-import { InProcessBus } from '../../test/support/in-process-bus.ts';
-import { newCatalog } from '../../test/support/new-catalog.ts';
+import { InProcessBus } from '../../test/support/components/in-process-bus.ts';
+import { newCatalog } from '../../test/support/components/new-catalog.ts';
 import { SHARDS_MAX } from '../base/limits/cluster.ts';
 import { systemClock } from '../host/clock.ts';
 import { systemTimers } from '../host/timers.ts';

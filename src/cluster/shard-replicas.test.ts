@@ -1,6 +1,6 @@
 /** Tests how a member follows logs. placement.test.ts tests which logs it follows. */
 import { afterEach, expect, it, vi } from 'vitest';
-import { InProcessBus } from '../../test/support/in-process-bus.ts';
+import { InProcessBus } from '../../test/support/components/in-process-bus.ts';
 import {
   ALL_TIME,
   batchOf,
@@ -11,7 +11,7 @@ import {
   seriesNamed,
   TABLE,
   TILE,
-} from '../../test/support/memory-model.ts';
+} from '../../test/support/models/memory-model.ts';
 import type { LogIndex } from '../base/brand.ts';
 import { systemClock } from '../host/clock.ts';
 import { systemTimers } from '../host/timers.ts';

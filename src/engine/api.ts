@@ -13,8 +13,8 @@
  * Other modules import only this file. The types are documented where they are declared.
  */
 
-export type { EncodedTexts } from '../base/vector-view.ts';
-export { Validity, type VectorView, type ViewOf, viewOf } from '../base/vector-view.ts';
+export type { EncodedTexts } from '../base/rows/vector-view.ts';
+export { Validity, type VectorView, type ViewOf, viewOf } from '../base/rows/vector-view.ts';
 export { type Engine, openEngine, type RunOptions } from './engine.ts';
 export { EngineError, type EngineErrorKind } from './engine-error.ts';
 export type { EngineOptions } from './open-database.ts';

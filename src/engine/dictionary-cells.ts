@@ -11,7 +11,7 @@
  */
 import duckdb from '@duckdb/node-bindings';
 import { assert } from '../base/assert.ts';
-import type { Utf8Span } from '../base/utf8-span.ts';
+import type { Utf8Span } from '../base/bytes/utf8-span.ts';
 import type { ScanDictionary } from './scan-source.ts';
 import { INLINE_BYTES_MAX, TEXT_CELL_BYTES } from './text-view.ts';
 

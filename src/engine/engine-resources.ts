@@ -14,7 +14,7 @@
  * raised by the excess until the statement ends.
  */
 import duckdb from '@duckdb/node-bindings';
-import { sumOf } from '../base/arithmetic.ts';
+import { sumOf } from '../base/numbers/arithmetic.ts';
 
 export interface EngineResourceLimits {
   readonly memoryBytes: number;

@@ -4,7 +4,7 @@ import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { SPILL_FOLDER } from '../../test/support/spill-folder.ts';
+import { SPILL_FOLDER } from '../../test/support/servers/spill-folder.ts';
 import { type Engine, EngineError, openEngine, readRows } from './api.ts';
 
 let engine: Engine;

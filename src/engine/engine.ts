@@ -9,8 +9,8 @@
 import duckdb from '@duckdb/node-bindings';
 import { assert } from '../base/assert.ts';
 import { ENGINE_STATEMENTS_MAX } from '../base/limits/query.ts';
+import type { VectorView } from '../base/rows/vector-view.ts';
 import { TEXT_TOO_LARGE } from '../base/too-large.ts';
-import type { VectorView } from '../base/vector-view.ts';
 import { EngineError, interruptedError, ThrownErrors, toEngineError } from './engine-error.ts';
 import { EngineMemory } from './engine-memory.ts';
 import { EngineResources } from './engine-resources.ts';

@@ -29,7 +29,7 @@
 
 import duckdb from '@duckdb/node-bindings';
 import { ENGINE_EXPRESSION_DEPTH_MAX } from '../base/limits/query.ts';
-import { quotedText } from '../base/sql-quotes.ts';
+import { quotedText } from '../base/text/sql-quotes.ts';
 import { type ThrownErrors, toEngineError } from './engine-error.ts';
 
 export interface EngineOptions {

@@ -4,7 +4,7 @@
  * they read the vectors directly.
  */
 import { assert, assertNever } from '../base/assert.ts';
-import type { VectorView } from '../base/vector-view.ts';
+import type { VectorView } from '../base/rows/vector-view.ts';
 import type { Engine, RunOptions } from './engine.ts';
 import type { ScalarFunction, VectorValue } from './scalar-function.ts';
 import type { ResultVector, VectorType } from './vector.ts';

@@ -10,7 +10,7 @@
 
 import duckdb from '@duckdb/node-bindings';
 import { assert } from '../base/assert.ts';
-import type { VectorView } from '../base/vector-view.ts';
+import type { VectorView } from '../base/rows/vector-view.ts';
 import { EngineError, interruptedError, type ThrownErrors, toEngineError } from './engine-error.ts';
 import { readVector } from './read-vector.ts';
 import type { StatementConnection } from './statement-connection.ts';

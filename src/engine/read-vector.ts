@@ -8,7 +8,7 @@
  */
 import duckdb from '@duckdb/node-bindings';
 import { assert } from '../base/assert.ts';
-import { Validity, type VectorView } from '../base/vector-view.ts';
+import { Validity, type VectorView } from '../base/rows/vector-view.ts';
 import { TextView } from './text-view.ts';
 import { cellBytes, type VectorType } from './vector.ts';
 

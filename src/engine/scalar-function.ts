@@ -7,7 +7,7 @@
  * that it throws ends the statement with the message of that error. Most functions are written for
  * single values, with perRow().
  */
-import type { VectorView } from '../base/vector-view.ts';
+import type { VectorView } from '../base/rows/vector-view.ts';
 import type { ResultVector, VectorType } from './vector.ts';
 
 /** A parameter of type 'any' accepts every type. The view has the actual type. */

@@ -16,7 +16,7 @@
 import duckdb from '@duckdb/node-bindings';
 import { assert } from '../base/assert.ts';
 import { SCAN_CELLS_MAX, SCAN_RUN_ROWS_MAX, SCAN_RUN_ROWS_MIN } from '../base/limits/query.ts';
-import { quotedName } from '../base/sql-quotes.ts';
+import { quotedName } from '../base/text/sql-quotes.ts';
 import { ScanBuffer } from './scan-buffer.ts';
 import {
   SCAN_ROWS_MAX,

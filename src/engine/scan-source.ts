@@ -8,7 +8,7 @@
  * self-join opens several cursors on one source.
  */
 
-import type { Utf8Span } from '../base/utf8-span.ts';
+import type { Utf8Span } from '../base/bytes/utf8-span.ts';
 import type { ResultVector, VectorType } from './vector.ts';
 
 /** The number of rows in a DuckDB vector, and the minimum capacity of a ScanColumn. */

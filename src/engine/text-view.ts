@@ -11,7 +11,7 @@
  * This file also writes inline strings. Longer ones need memory that DuckDB owns.
  */
 import duckdb from '@duckdb/node-bindings';
-import { type TextAccess, Validity } from '../base/vector-view.ts';
+import { type TextAccess, Validity } from '../base/rows/vector-view.ts';
 
 /**
  * DuckDB aligns strings to 8 bytes. Strings with a smaller gap are in the same allocation, because

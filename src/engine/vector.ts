@@ -1,6 +1,6 @@
 /**
  * Describes the columns that functions write, and the types of all vectors. Results and the
- * arguments of functions are read as VectorView (base/vector-view.ts).
+ * arguments of functions are read as VectorView (base/rows/vector-view.ts).
  *
  * An array named cells32 has the 8-byte cells as halves: the low half of row i is at [2i], and the
  * high half at [2i + 1].

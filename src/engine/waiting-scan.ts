@@ -5,7 +5,7 @@
  * returning no rows ends the scan. A cursor that is not ready therefore returns one marked row. SQL
  * drops that row and sleeps in one of DuckDB's threads, so the wait can be interrupted.
  */
-import { quotedName } from '../base/sql-quotes.ts';
+import { quotedName } from '../base/text/sql-quotes.ts';
 import { SCAN_NOT_READY, type ScanSource } from './scan-source.ts';
 
 const MARK = 'tile_scan_waits';

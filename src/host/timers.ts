@@ -2,7 +2,7 @@
  * Timers, through an interface that tests can replace. Except for `sleep`, they do not keep the
  * process alive.
  */
-import type { Steps } from '../base/steps.ts';
+import type { Steps } from '../base/concurrency/steps.ts';
 
 export interface Timers {
   /** Calls back once after `delayMs`, unless the returned function is called first. */

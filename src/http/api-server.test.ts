@@ -1,7 +1,7 @@
 /** Tests what the server does for every route: errors, metrics and draining. */
 import { pino } from 'pino';
 import { expect, onTestFinished, test } from 'vitest';
-import { createRegistry } from '../host/metrics.ts';
+import { createRegistry } from '../host/metrics/metrics.ts';
 import { ApiServer } from './api-server.ts';
 import { wireMetrics } from './metrics.ts';
 import type { RouteHandler } from './route.ts';

@@ -13,8 +13,8 @@
 import { ServiceError } from '../base/errors.ts';
 import { STARTING_RETRY_AFTER_MS } from '../base/limits/requests.ts';
 import { systemClock } from '../host/clock.ts';
-import { hasTooManyFields, tooManyFields } from '../host/form.ts';
 import type { Logger } from '../host/logger.ts';
+import { hasTooManyFields, tooManyFields } from '../host/network/form.ts';
 import { BodyBuffers } from './body-buffers.ts';
 import { Exchange, type ServerState } from './exchange.ts';
 import { HttpServer, type HttpServerOptions } from './http-server.ts';

@@ -11,8 +11,8 @@
  * fields are validated elsewhere (shapes/shape.ts).
  */
 import { ServiceError } from '../base/errors.ts';
-import { type JsonBuilder, readJsonAs } from '../base/json-reader.ts';
 import { JSON_DEPTH_MAX, JSON_VALUES_MAX } from '../base/limits/requests.ts';
+import { type JsonBuilder, readJsonAs } from '../base/text/json-reader.ts';
 
 export type JsonValue =
   | null

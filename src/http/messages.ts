@@ -4,7 +4,7 @@
  */
 import type { IncomingHttpHeaders, OutgoingHttpHeader, OutgoingHttpHeaders } from 'node:http';
 import type { Readable, Writable } from 'node:stream';
-import type { TimedSocket } from '../host/silent-socket.ts';
+import type { TimedSocket } from '../host/network/silent-socket.ts';
 
 export interface ClientSocket extends TimedSocket {
   readonly remoteAddress?: string | undefined;

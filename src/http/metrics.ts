@@ -1,7 +1,7 @@
 /** Metrics of the API server and of gateways. */
 import { Gauge } from 'prom-client';
-import { Counter, Histogram } from '../host/hot-metrics.ts';
-import type { Registry } from '../host/metrics.ts';
+import { Counter, Histogram } from '../host/metrics/hot-metrics.ts';
+import type { Registry } from '../host/metrics/metrics.ts';
 
 export interface WireMetrics {
   readonly requests: Counter<'operation' | 'status'>;

@@ -5,7 +5,7 @@
  */
 import type { IncomingMessage } from 'node:http';
 import { GATEWAY_CONNECT_MS_MAX } from '../base/limits/cluster.ts';
-import type { Outgoing } from '../host/outgoing.ts';
+import type { Outgoing } from '../host/network/outgoing.ts';
 import type { HttpRequest } from './messages.ts';
 import { FORWARDED_SCHEME, schemeOf } from './request-info.ts';
 

@@ -1,6 +1,6 @@
 /**
  * A route is one entry of a routing table: the requests that it matches, and the handler that gets
- * them. The tables of all kinds of process are in server/routes.ts.
+ * them. The tables of all kinds of process are in server/network/routes.ts.
  */
 
 import type { Exchange } from './exchange.ts';

@@ -20,7 +20,7 @@
  */
 import { assertDefined } from '../base/assert.ts';
 import type { GenerationId, TileId } from '../base/brand.ts';
-import { LOAD_COLUMN_ID } from '../base/hidden-columns.ts';
+import { LOAD_COLUMN_ID } from '../base/rows/hidden-columns.ts';
 import type { TableEntry } from '../catalog/api.ts';
 import type { MemoryStore, RowOfBatch, RowOutcome, WouldMerge } from '../memory/api.ts';
 import { generationsOf, type Tile, type TileIndex, type TileObject } from '../tiles/api.ts';

@@ -1,4 +1,6 @@
-/** Fits the series of records to the key that their table declares (catalog/table-traits.ts). */
+/**
+ * Fits the series of records to the key that their table declares (catalog/kinds/table-traits.ts).
+ */
 
 import { DEFAULT_MEASURE_NAME, type KeyType, keyTypeOf, type TableSchema } from '../catalog/api.ts';
 import { MEASUREMENT_DIMENSION } from '../codecs/line-protocol/api.ts';

@@ -6,7 +6,11 @@
 
 import { assertDefined } from '../base/assert.ts';
 import type { GenerationId, ShardId } from '../base/brand.ts';
-import { ARRIVAL_COLUMN_ID, LOAD_COLUMN_ID, SOURCE_COLUMN_ID } from '../base/hidden-columns.ts';
+import {
+  ARRIVAL_COLUMN_ID,
+  LOAD_COLUMN_ID,
+  SOURCE_COLUMN_ID,
+} from '../base/rows/hidden-columns.ts';
 import type { TableEntry } from '../catalog/api.ts';
 import type { MemoryStore, SeriesDefinition, WriteBatch } from '../memory/api.ts';
 import type { Tile } from '../tiles/api.ts';

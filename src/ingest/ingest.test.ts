@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { START_MS } from '../../test/support/new-catalog.ts';
-import { newIngest, requestOf } from '../../test/support/new-ingest.ts';
+import { START_MS } from '../../test/support/components/new-catalog.ts';
+import { newIngest, requestOf } from '../../test/support/components/new-ingest.ts';
 
 const NOW = String(START_MS);
 const HOST = [{ Name: 'host', Value: 'a' }];

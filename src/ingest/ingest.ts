@@ -21,6 +21,7 @@
  */
 
 import type { ShardId, TableId, TileId } from '../base/brand.ts';
+import { Shares } from '../base/concurrency/shares.ts';
 import { ServiceError, validation } from '../base/errors.ts';
 import { FORWARDING_ATTEMPTS_MAX } from '../base/limits/cluster.ts';
 import {
@@ -29,8 +30,7 @@ import {
   WRITE_DELAY_MEMORY_SHARE,
   WRITES_IN_FLIGHT_MAX,
 } from '../base/limits/write.ts';
-import { ownerOf } from '../base/metric-names.ts';
-import { Shares } from '../base/shares.ts';
+import { ownerOf } from '../base/rows/metric-names.ts';
 import {
   ARRIVAL_FORMAT,
   type Catalog,
@@ -43,7 +43,7 @@ import {
 } from '../catalog/api.ts';
 import type { Clock } from '../host/clock.ts';
 import type { Logger } from '../host/logger.ts';
-import type { Registry } from '../host/metrics.ts';
+import type { Registry } from '../host/metrics/metrics.ts';
 import type { Timers } from '../host/timers.ts';
 import type { MemoryStore, RejectedRow } from '../memory/api.ts';
 import type { Tile } from '../tiles/api.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { newIngest } from '../../test/support/new-ingest.ts';
+import { newIngest } from '../../test/support/components/new-ingest.ts';
 import { RowsLocked } from '../base/errors.ts';
 import { insertRecord, type OpenInsert, openInsert } from '../catalog/api.ts';
 import { InsertLocks } from './insert-locks.ts';

@@ -2,8 +2,8 @@
  * Tests the reports about late records that lose at once, and that other records are unaffected.
  */
 import { describe, expect, test } from 'vitest';
-import { START_MS } from '../../test/support/new-catalog.ts';
-import { newIngest } from '../../test/support/new-ingest.ts';
+import { START_MS } from '../../test/support/components/new-catalog.ts';
+import { newIngest } from '../../test/support/components/new-ingest.ts';
 import type { RejectedOf } from '../magnetic/api.ts';
 
 const DAY = 86_400_000;

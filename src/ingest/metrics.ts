@@ -1,8 +1,8 @@
 /** Every metric of ingest. */
 import { Gauge } from 'prom-client';
-import { Counter, Histogram } from '../host/hot-metrics.ts';
-import type { Registry } from '../host/metrics.ts';
-import { seriesCacheBytes } from '../host/series-cache-limits.ts';
+import { seriesCacheBytes } from '../host/memory/series-cache-limits.ts';
+import { Counter, Histogram } from '../host/metrics/hot-metrics.ts';
+import type { Registry } from '../host/metrics/metrics.ts';
 
 export interface IngestMetrics {
   /**

@@ -1,8 +1,8 @@
 /** Writes one request to tiles of two processes, which share a catalog and the logs. */
 import { describe, expect, test } from 'vitest';
-import { START_MS, shareCatalog } from '../../test/support/new-catalog.ts';
-import { CONTEXT, requestOf } from '../../test/support/new-ingest.ts';
-import { newSharedLog } from '../../test/support/shared-log.ts';
+import { START_MS, shareCatalog } from '../../test/support/components/new-catalog.ts';
+import { CONTEXT, requestOf } from '../../test/support/components/new-ingest.ts';
+import { newSharedLog } from '../../test/support/components/shared-log.ts';
 import { withLatestCatalog } from '../api/timestream/latest-catalog.ts';
 import { writeRecords } from '../api/timestream/operations/write-records.ts';
 import type { ShardId, TileId } from '../base/brand.ts';

@@ -4,8 +4,8 @@
  * does not come here.
  */
 import { assertNever } from '../base/assert.ts';
-import { parseDouble } from '../base/double-text.ts';
-import { parseInt64 } from '../base/int64.ts';
+import { parseDouble } from '../base/numbers/double-text.ts';
+import { parseInt64 } from '../base/numbers/int64.ts';
 import type { Cells } from '../memory/api.ts';
 import { BIGINT, BOOLEAN, DOUBLE, TIMESTAMP, typeName, VARCHAR } from './value-type.ts';
 

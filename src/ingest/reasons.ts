@@ -4,7 +4,7 @@
  */
 import { assertNever } from '../base/assert.ts';
 import { MEASURE_VALUE_BYTES_MAX, ROW_BYTES_MAX, STRING_BYTES_MAX } from '../base/limits/write.ts';
-import { quotedName } from '../base/sql-quotes.ts';
+import { quotedName } from '../base/text/sql-quotes.ts';
 import type { SchemaError, TableEntry } from '../catalog/api.ts';
 import { versionReason } from '../magnetic/api.ts';
 import type { RejectedRow } from '../memory/api.ts';

@@ -19,11 +19,11 @@
  * Slots say nothing about order. That is kept in the hidden column `ts:arrival`.
  */
 
-import { larger } from '../base/arithmetic.ts';
-import { hash32 } from '../base/hash.ts';
-import { SLOT_DIMENSION } from '../base/names.ts';
+import { hash32 } from '../base/bytes/hash.ts';
+import { larger } from '../base/numbers/arithmetic.ts';
+import { SLOT_DIMENSION } from '../base/rows/names.ts';
 import { LOOKUP_TIME, type TableSchema } from '../catalog/api.ts';
-import { hasEarlierAttempts } from '../host/sent-again.ts';
+import { hasEarlierAttempts } from '../host/network/sent-again.ts';
 import { packStrings } from './batch/packed-strings.ts';
 import { RecordBatch } from './batch/record-batch.ts';
 import { Series, SeriesForm } from './batch/series.ts';

@@ -13,14 +13,14 @@
  * Nothing is rejected until a read has succeeded. Time is divided into periods of an hour, and a
  * series is forgotten when it has been silent for a whole one.
  */
-import { hash53 } from '../base/hash.ts';
+import { hash53 } from '../base/bytes/hash.ts';
 import { ACTIVE_SERIES_MS } from '../base/limits/promql.ts';
 import {
   SERIES_READ_BURST_MS,
   SERIES_READ_SHARE,
   SERIES_READ_WAIT_MS_MAX,
 } from '../base/limits/write.ts';
-import { SLOT_DIMENSION } from '../base/names.ts';
+import { SLOT_DIMENSION } from '../base/rows/names.ts';
 import type { TableSchema } from '../catalog/api.ts';
 import type { Clock } from '../host/clock.ts';
 import type { Timers } from '../host/timers.ts';

@@ -1,7 +1,7 @@
 /** Writes rows into tiles that are cut, held, frozen or dropped in the meantime. */
 import { describe, expect, test, vi } from 'vitest';
-import { START_MS } from '../../test/support/new-catalog.ts';
-import { type IngestWorld, newIngest } from '../../test/support/new-ingest.ts';
+import { START_MS } from '../../test/support/components/new-catalog.ts';
+import { type IngestWorld, newIngest } from '../../test/support/components/new-ingest.ts';
 import type { TileId } from '../base/brand.ts';
 import { ROUTING_ATTEMPTS_MAX } from '../base/limits/write.ts';
 import { TileChanged } from '../memory/api.ts';

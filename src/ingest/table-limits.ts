@@ -3,7 +3,7 @@
  * series may have changed other than by a write, so that the next write reads them again.
  */
 import type { TableId } from '../base/brand.ts';
-import { ownerOf } from '../base/metric-names.ts';
+import { ownerOf } from '../base/rows/metric-names.ts';
 import type { Catalog, CatalogChange, TableEntry } from '../catalog/api.ts';
 import type { Logger } from '../host/logger.ts';
 import { SeriesLimits, type SeriesLimitsOptions, type StoredSeries } from './series-limits.ts';

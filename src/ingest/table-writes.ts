@@ -5,7 +5,7 @@
 
 import { assertDefined } from '../base/assert.ts';
 import type { TableId } from '../base/brand.ts';
-import { HIDDEN_COLUMNS, isHiddenColumn } from '../base/hidden-columns.ts';
+import { HIDDEN_COLUMNS, isHiddenColumn } from '../base/rows/hidden-columns.ts';
 import type { StoredType } from '../base/types.ts';
 import {
   ATTRIBUTE_COLUMN_FIRST,

@@ -7,7 +7,7 @@
  */
 import { assertDefined } from '../base/assert.ts';
 import type { TableId } from '../base/brand.ts';
-import { compareInt64, fromBigInt } from '../base/int64.ts';
+import { compareInt64, fromBigInt } from '../base/numbers/int64.ts';
 import type { SpaceCoordinate } from '../memory/api.ts';
 import { ManifestsNeeded, type Tile, type TileIndex } from '../tiles/api.ts';
 

@@ -13,8 +13,9 @@
  * batch loads they are always on. Rows in the slack before the magnetic retention have expired
  * already, so INSERT, which Timestream lacks, rejects them.
  */
-import { compareInt64 } from '../base/int64.ts';
+
 import { FUTURE_WINDOW_MS, PAST_SLACK_MS } from '../base/limits/write.ts';
+import { compareInt64 } from '../base/numbers/int64.ts';
 import type { Rules, TableEntry } from '../catalog/api.ts';
 import { OUTSIDE_ANY_WINDOW, outsideWindow, type Rejection } from './reasons.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { newIngest } from '../../test/support/new-ingest.ts';
+import { newIngest } from '../../test/support/components/new-ingest.ts';
 import { WRITE_DELAY_MS_MAX } from '../base/limits/write.ts';
 import { systemTimers } from '../host/timers.ts';
 import { writeDelayMs } from './write-delay.ts';

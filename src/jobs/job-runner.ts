@@ -1,8 +1,8 @@
 /**
  * Tracks the runs of one kind of background job. It polls every second for due work and aborts
- * running work at shutdown. Accounts are served round-robin (base/shares.ts).
+ * running work at shutdown. Accounts are served round-robin (base/concurrency/shares.ts).
  */
-import { Shares } from '../base/shares.ts';
+import { Shares } from '../base/concurrency/shares.ts';
 import type { Timers } from '../host/timers.ts';
 
 const POLL_MS = 1000;

@@ -1,6 +1,6 @@
 /** The metrics of scheduled queries, their notifications, materialized views and batch loads. */
 import { Counter, Gauge } from 'prom-client';
-import type { Registry } from '../host/metrics.ts';
+import type { Registry } from '../host/metrics/metrics.ts';
 
 export type ScheduledRunCounter = Counter<'status'>;
 

@@ -7,9 +7,9 @@
  * dimensions that these have.
  */
 import type { CreatorOf } from '../base/caller.ts';
-import { markersOf } from '../base/metric-names.ts';
-import { floorMs } from '../base/ms-ranges.ts';
-import { quotedName, quotedText } from '../base/sql-quotes.ts';
+import { markersOf } from '../base/rows/metric-names.ts';
+import { quotedName, quotedText } from '../base/text/sql-quotes.ts';
+import { floorMs } from '../base/time/ms-ranges.ts';
 import { type Catalog, shownColumns, type TableEntry } from '../catalog/api.ts';
 import type { StoredSeries } from '../ingest/api.ts';
 import { inRange, type QueryService, qualifiedName } from '../query/execute/api.ts';

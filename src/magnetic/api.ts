@@ -9,29 +9,8 @@
  */
 
 export { BloomFilter, zstdDecoder } from '../codecs/parquet/api.ts';
-export {
-  assembleObject,
-  type StoredChunk,
-  type StoredGroup,
-  storedGroupsOf,
-} from './assemble-object.ts';
-export { BlockCache, type ObjectBlocks } from './block-cache.ts';
-export { returnBuffer, takeBuffer } from './chunk-buffers.ts';
-export { ALL_TIMES_NANOS, type SummaryDetail } from './coarse-summary.ts';
-export {
-  ReadCancelled,
-  Requester,
-  type StoreTraffic,
-  sumOfTraffic,
-} from './disk-cache/requester.ts';
-export { excludedRows } from './excluded-rows.ts';
-export { fileChecksum } from './file-checksum.ts';
-export type { SetAsideReason } from './garbage-collector.ts';
-export type { Handover } from './handed-files.ts';
-export { groupTextBytes, largeColumnsOf } from './large-columns.ts';
-export type { ObjectReferences } from './live-objects.ts';
-export { MagneticStore, type MagneticStoreOptions } from './magnetic-store.ts';
-export type { ManifestCache, ManifestHold } from './manifest-cache.ts';
+export { BlockCache, type ObjectBlocks } from './cache/block-cache.ts';
+export type { ManifestCache, ManifestHold } from './cache/manifest-cache.ts';
 export {
   type GetObject,
   isManifestKey,
@@ -39,35 +18,7 @@ export {
   objectsInManifests,
   readManifest,
   withAllResident,
-} from './manifest-files.ts';
-export {
-  type MergedSources,
-  mergedRelation,
-} from './merge-sources.ts';
-export { type MagneticMetrics, type MagneticUsage, magneticMetrics } from './metrics.ts';
-export {
-  type ColumnFacts,
-  type JoinedFile,
-  omittedRowsFacts,
-  omittedRowsStatement,
-  restOfTime,
-  writeMicroTimes,
-} from './micro-times.ts';
-export type { StoredFile } from './object-checks.ts';
-export { type ObjectContents, objectContents } from './object-contents.ts';
-export type { MagneticSnapshot, ObjectHold, ReadClaim } from './object-holds.ts';
-export { asideOf as asideKeyOf, getEvenIfSetAside, prefixesOf, tableOfKey } from './object-keys.ts';
-export {
-  type ColumnContent,
-  isKeyColumn,
-  type KeyColumn,
-  type NamedColumn,
-  type ObjectColumn,
-  type ObjectLayout,
-  objectColumn,
-  objectLayout,
-} from './object-layout.ts';
-export { type ObjectParts, rowKeyParts } from './object-parts.ts';
+} from './cache/manifest-files.ts';
 export {
   type FetchFile,
   type FileRead,
@@ -78,17 +29,79 @@ export {
   type PinRequest,
   type PinResponse,
   PinServer,
-} from './object-pins.ts';
-export { type FileAccess, ObjectReader } from './object-reader.ts';
+} from './cache/object-pins.ts';
+export type { FileReading } from './cache/read-ahead.ts';
+export type { SetAsideReason } from './collection/garbage-collector.ts';
+export type { ObjectReferences } from './collection/live-objects.ts';
+export type { StoredFile } from './collection/object-checks.ts';
+export type { MagneticSnapshot, ObjectHold, ReadClaim } from './collection/object-holds.ts';
+export type { FoundObjects } from './collection/reconcile-objects.ts';
+export {
+  ReadCancelled,
+  Requester,
+  type StoreTraffic,
+  sumOfTraffic,
+} from './disk-cache/requester.ts';
+export {
+  assembleObject,
+  type StoredChunk,
+  type StoredGroup,
+  storedGroupsOf,
+} from './format/assemble-object.ts';
+export { fileChecksum } from './format/file-checksum.ts';
+export { groupTextBytes, largeColumnsOf } from './format/large-columns.ts';
+export {
+  type ColumnFacts,
+  type JoinedFile,
+  omittedRowsFacts,
+  omittedRowsStatement,
+  restOfTime,
+  writeMicroTimes,
+} from './format/micro-times.ts';
+export { type ObjectContents, objectContents } from './format/object-contents.ts';
+export {
+  asideOf as asideKeyOf,
+  getEvenIfSetAside,
+  prefixesOf,
+  tableOfKey,
+} from './format/object-keys.ts';
+export {
+  type ColumnContent,
+  isKeyColumn,
+  type KeyColumn,
+  type NamedColumn,
+  type ObjectColumn,
+  type ObjectLayout,
+  objectColumn,
+  objectLayout,
+} from './format/object-layout.ts';
+export {
+  OBJECT_ROW_GROUP_ROWS,
+  objectOrder,
+  type SortKey,
+  type WritePlan,
+  writeParquet,
+} from './format/write-object.ts';
+export { canWritePages, type PagedColumn, writePages } from './format/write-pages.ts';
+export type { Handover } from './handed-files.ts';
+export { MagneticStore, type MagneticStoreOptions } from './magnetic-store.ts';
+export { type MagneticMetrics, type MagneticUsage, magneticMetrics } from './metrics.ts';
+export { returnBuffer, takeBuffer } from './read/chunk-buffers.ts';
+export { excludedRows } from './read/excluded-rows.ts';
+export {
+  type MergedSources,
+  mergedRelation,
+} from './read/merge-sources.ts';
+export { type ObjectParts, rowKeyParts } from './read/object-parts.ts';
+export { type FileAccess, ObjectReader } from './read/object-reader.ts';
 export {
   keyColumnsOf,
   type ObjectSeries,
   readKeyAt,
   readSeries,
   seriesStarts,
-} from './object-series.ts';
-export { objectTimes } from './object-times.ts';
-export type { FileReading } from './read-ahead.ts';
+} from './read/object-series.ts';
+export { objectTimes } from './read/object-times.ts';
 export {
   boundedRelation,
   listedRows,
@@ -100,35 +113,30 @@ export {
   relationParts,
   updatedDimension,
   updatedValues,
-} from './read-objects.ts';
-export {
-  type ObjectSummary,
-  readSummary,
-  type SeriesTexts,
-  type SummaryRequest,
-} from './read-summary.ts';
-export type { FoundObjects } from './reconcile-objects.ts';
+} from './read/read-objects.ts';
+export { textLiterals } from './read/sql-text.ts';
+export { LOAD, REPLACED_BY } from './read/visible-rows.ts';
 export {
   measureText,
   type RejectedRecord,
   type RejectedRowsOf,
   rejectedRecords,
   versionReason,
-} from './rejected-record.ts';
+} from './reports/rejected-record.ts';
 export {
   type RejectedOf,
   RejectedReports,
   type RejectedReportsOptions,
   rejectedOf,
-} from './rejected-report.ts';
-export { ReportQueue } from './report-queue.ts';
+} from './reports/rejected-report.ts';
+export { ReportQueue } from './reports/report-queue.ts';
 export {
   bucketReports,
   keyUnder,
   objectReports,
   type ReportSink,
   storedReports,
-} from './report-sink.ts';
+} from './reports/report-sink.ts';
 export { ColumnPages, rowsInTimes } from './series-index/column-pages.ts';
 export {
   countUpTo,
@@ -137,21 +145,18 @@ export {
   type TermSearch,
 } from './series-index/series-index.ts';
 export { addSeriesIndex } from './series-index/write-index.ts';
-export { textLiterals } from './sql-text.ts';
+export { ALL_TIMES_NANOS, type SummaryDetail } from './summary/coarse-summary.ts';
+export {
+  type ObjectSummary,
+  readSummary,
+  type SeriesTexts,
+  type SummaryRequest,
+} from './summary/read-summary.ts';
 export {
   type RowSink,
   SUMMARY_ROWS_PER_CELL_MIN,
   SUMMARY_SPANS_NANOS,
   summariseObject,
-} from './summarise-object.ts';
-export { SummaryCache } from './summary-cache.ts';
-export type { MeasureStatistics, SummaryCells } from './summary-cells.ts';
-export { LOAD, REPLACED_BY } from './visible-rows.ts';
-export {
-  OBJECT_ROW_GROUP_ROWS,
-  objectOrder,
-  type SortKey,
-  type WritePlan,
-  writeParquet,
-} from './write-object.ts';
-export { canWritePages, type PagedColumn, writePages } from './write-pages.ts';
+} from './summary/summarise-object.ts';
+export { SummaryCache } from './summary/summary-cache.ts';
+export type { MeasureStatistics, SummaryCells } from './summary/summary-cells.ts';

@@ -4,7 +4,7 @@
  */
 import type { TableId } from '../base/brand.ts';
 import type { Objects } from '../substrate/objects/api.ts';
-import { OBJECTS } from './object-keys.ts';
+import { OBJECTS } from './format/object-keys.ts';
 
 /** Names the files that one statement expects. */
 export interface Handover {

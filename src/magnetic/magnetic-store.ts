@@ -27,10 +27,10 @@ import {
 import { CHECKED_BLOCK_BYTES_MIN } from '../base/limits/range-reads.ts';
 import type { StoredFiles } from '../catalog/api.ts';
 import { type Clock, systemClock } from '../host/clock.ts';
-import { type Disk, removeIfThere } from '../host/disk.ts';
+import { type Disk, removeIfThere } from '../host/files/disk.ts';
+import { emptyDirectory } from '../host/files/scratch-directory.ts';
 import type { Logger } from '../host/logger.ts';
 import { type Random, randomHex } from '../host/random.ts';
-import { emptyDirectory } from '../host/scratch-directory.ts';
 import { systemTimers, type Timers } from '../host/timers.ts';
 import type { RangedObjects } from '../substrate/objects/api.ts';
 import {
@@ -40,38 +40,38 @@ import {
   type TileObject,
   withBase,
 } from '../tiles/api.ts';
-import { BlockCache } from './block-cache.ts';
-import type { FetchOptions } from './disk-cache/cached-file.ts';
-import { ObjectFiles, type UncheckedFile } from './disk-cache/object-files.ts';
-import type { Requester } from './disk-cache/requester.ts';
-import { fileChecksum } from './file-checksum.ts';
-import { GarbageCollector, type SetAsideReason } from './garbage-collector.ts';
-import { HandedFiles } from './handed-files.ts';
-import type { ObjectReferences } from './live-objects.ts';
-import { ManifestCache, type ManifestLimits } from './manifest-cache.ts';
+import { BlockCache } from './cache/block-cache.ts';
+import { ManifestCache, type ManifestLimits } from './cache/manifest-cache.ts';
 import {
   isManifestKey,
   MANIFESTS,
   ManifestLost,
   objectsInManifests,
   readManifest,
-} from './manifest-files.ts';
-import type { MagneticMetrics } from './metrics.ts';
-import { ObjectChecks, type StoredFile } from './object-checks.ts';
+} from './cache/manifest-files.ts';
+import type { FileRead, ObjectPin, PinObject } from './cache/object-pins.ts';
+import type { FileReading } from './cache/read-ahead.ts';
+import { GarbageCollector, type SetAsideReason } from './collection/garbage-collector.ts';
+import type { ObjectReferences } from './collection/live-objects.ts';
+import { ObjectChecks, type StoredFile } from './collection/object-checks.ts';
 import {
   type MagneticSnapshot,
   type ObjectHold,
   ObjectHolds,
   type ReadClaim,
-} from './object-holds.ts';
-import { getEvenIfSetAside, OBJECTS, tableOfKey } from './object-keys.ts';
-import type { FileRead, ObjectPin, PinObject } from './object-pins.ts';
-import { ObjectScrubber } from './object-scrubber.ts';
-import { addTail } from './object-tail.ts';
-import type { FileReading } from './read-ahead.ts';
-import type { ReadableObject } from './read-objects.ts';
-import { type FoundObjects, reconcileObjects } from './reconcile-objects.ts';
-import { spanOfSummary } from './summary-format.ts';
+} from './collection/object-holds.ts';
+import { ObjectScrubber } from './collection/object-scrubber.ts';
+import { type FoundObjects, reconcileObjects } from './collection/reconcile-objects.ts';
+import type { FetchOptions } from './disk-cache/cached-file.ts';
+import { ObjectFiles, type UncheckedFile } from './disk-cache/object-files.ts';
+import type { Requester } from './disk-cache/requester.ts';
+import { fileChecksum } from './format/file-checksum.ts';
+import { getEvenIfSetAside, OBJECTS, tableOfKey } from './format/object-keys.ts';
+import { addTail } from './format/object-tail.ts';
+import { HandedFiles } from './handed-files.ts';
+import type { MagneticMetrics } from './metrics.ts';
+import type { ReadableObject } from './read/read-objects.ts';
+import { spanOfSummary } from './summary/summary-format.ts';
 
 /** Names have 96 random bits, so no two objects of a table get the same one. */
 const NAME_BYTES = 12;

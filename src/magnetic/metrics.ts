@@ -1,6 +1,6 @@
 /** Every metric of the magnetic store. Gauges are read from the tile index when they are scraped. */
 import { Counter, Gauge } from 'prom-client';
-import type { Registry } from '../host/metrics.ts';
+import type { Registry } from '../host/metrics/metrics.ts';
 
 export interface MagneticUsage {
   readonly objects: number;

@@ -19,10 +19,11 @@
  * identifies the load. An UNDELETE targets these rows if its condition references that column, and
  * the deleted rows otherwise.
  */
-import { sumOf } from '../base/arithmetic.ts';
+
 import { assertDefined } from '../base/assert.ts';
-import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../base/hidden-columns.ts';
-import { SLOT_DIMENSION } from '../base/names.ts';
+import { sumOf } from '../base/numbers/arithmetic.ts';
+import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../base/rows/hidden-columns.ts';
+import { SLOT_DIMENSION } from '../base/rows/names.ts';
 import { ALL_TIMES } from '../base/types.ts';
 import type { Catalog } from '../catalog/api.ts';
 import {
@@ -43,7 +44,7 @@ import {
 import { type TileObject, thinned } from '../tiles/api.ts';
 import { splitTileError, validateDimensions } from './dimension-validation.ts';
 import { hasReplacedRows, type StepInput, type StepOutcome } from './mutation-steps.ts';
-import type { TileScheduler } from './tile-scheduler.ts';
+import type { TileScheduler } from './scheduler/tile-scheduler.ts';
 import { validateUpdate } from './update-validation.ts';
 
 export interface ChangedObjectsOptions {

@@ -4,7 +4,7 @@
 import { assertDefined } from '../base/assert.ts';
 import { type ServiceError, validation } from '../base/errors.ts';
 import { LABEL_BYTES_MAX } from '../base/limits/write.ts';
-import { SLOT_DIMENSION } from '../base/names.ts';
+import { SLOT_DIMENSION } from '../base/rows/names.ts';
 import { type SchemaAdditions, type TableEntry, utf8Length } from '../catalog/api.ts';
 import { objectColumn, objectsRelation } from '../magnetic/api.ts';
 import type { FileOfRows, RowsChange, SelectedRows } from '../query/execute/api.ts';

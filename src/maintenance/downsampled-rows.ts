@@ -1,13 +1,14 @@
 /** Turns downsampled series into tiles. A metric becomes a measure name, and a label a dimension. */
-import { sumOf } from '../base/arithmetic.ts';
+
+import type { Steps } from '../base/concurrency/steps.ts';
+import { LABELS_PER_TABLE_MAX } from '../base/limits/write.ts';
+import { sumOf } from '../base/numbers/arithmetic.ts';
 import {
   DOWNSAMPLED_FIELDS,
   DOWNSAMPLED_ROW_CELLS,
   type DownsampledSeries,
-} from '../base/downsampling.ts';
-import { LABELS_PER_TABLE_MAX } from '../base/limits/write.ts';
-import { NAME_LABEL, OTHER_LABELS } from '../base/metric-names.ts';
-import type { Steps } from '../base/steps.ts';
+} from '../base/rows/downsampling.ts';
+import { NAME_LABEL, OTHER_LABELS } from '../base/rows/metric-names.ts';
 import {
   ATTRIBUTE_COLUMN_FIRST,
   dimensionNameError,

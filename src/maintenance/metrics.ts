@@ -1,8 +1,8 @@
 /** The metrics of background maintenance. */
 import { Counter, Gauge, Histogram } from 'prom-client';
-import type { Registry } from '../host/metrics.ts';
+import type { Registry } from '../host/metrics/metrics.ts';
 import type { TileObject } from '../tiles/api.ts';
-import type { TileTask } from './tile-policy.ts';
+import type { TileTask } from './policy/tile-policy.ts';
 
 export type WorkKind = TileTask['kind'] | 'relieve';
 

@@ -9,12 +9,13 @@
  * from. If background work replaces some of them, only those outcomes are computed again
  * (changed-objects.ts). This file does no I/O.
  */
-import { larger, smaller } from '../base/arithmetic.ts';
+
 import { assertDefined } from '../base/assert.ts';
-import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../base/hidden-columns.ts';
-import { unionOf } from '../base/intervals.ts';
 import { STALE_RANGES_MAX } from '../base/limits/views.ts';
-import { type MsRange, msRangeOf } from '../base/ms-ranges.ts';
+import { larger, smaller } from '../base/numbers/arithmetic.ts';
+import { unionOf } from '../base/numbers/intervals.ts';
+import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../base/rows/hidden-columns.ts';
+import { type MsRange, msRangeOf } from '../base/time/ms-ranges.ts';
 import {
   type CatalogState,
   missingTable,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { newCatalog, OWNER } from '../../test/support/new-catalog.ts';
-import { newIngest } from '../../test/support/new-ingest.ts';
+import { newCatalog, OWNER } from '../../test/support/components/new-catalog.ts';
+import { newIngest } from '../../test/support/components/new-ingest.ts';
 import { COMMIT_PROTOCOL_FORMAT, EXPIRY_FORMAT } from '../catalog/api.ts';
 import type { RowsChange } from '../query/execute/api.ts';
 import { newMutationId } from './mutation-id.ts';

@@ -20,7 +20,7 @@ import type { TableId } from '../base/brand.ts';
 import { RowsLocked, type ServiceError, validation } from '../base/errors.ts';
 import { METADATA_RECORD_BYTES_MAX } from '../base/limits/substrate.ts';
 import { CHANGE_REPEATED_MS_MAX, CHANGE_TRIES_MAX } from '../base/limits/write.ts';
-import { quotedName } from '../base/sql-quotes.ts';
+import { quotedName } from '../base/text/sql-quotes.ts';
 import {
   type CatalogState,
   COMMIT_PROTOCOL_FORMAT,
@@ -31,8 +31,8 @@ import {
 } from '../catalog/api.ts';
 import type { ChangeRows, MutationResult, RowsChange } from '../query/execute/api.ts';
 import type { ReachCrashPoint } from './crash-points.ts';
-import { inlineManifest } from './inline-manifest.ts';
 import { deletedRowsOf, firstMutationId, newMutationId } from './mutation-id.ts';
+import { inlineManifest } from './offload/inline-manifest.ts';
 import {
   busyError,
   type Decision,

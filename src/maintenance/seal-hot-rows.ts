@@ -7,7 +7,7 @@ import type { RowsChange } from '../query/execute/api.ts';
 import { prunedEntries } from '../scan/api.ts';
 import { generationsOf, type Tile } from '../tiles/api.ts';
 import { movesRows } from './mutation-steps.ts';
-import type { TileScheduler } from './tile-scheduler.ts';
+import type { TileScheduler } from './scheduler/tile-scheduler.ts';
 
 interface SealingDeps {
   readonly catalog: Catalog;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { newCatalog } from '../../test/support/new-catalog.ts';
+import { newCatalog } from '../../test/support/components/new-catalog.ts';
 import { tableChanges } from './table-changes.ts';
 
 test('members of an older version are named before anything changes, and others are told', async () => {

@@ -8,7 +8,7 @@ import type { LogIndex, TileId } from '../base/brand.ts';
 import { RowsLocked, ServiceError, validation } from '../base/errors.ts';
 import { MUTATION_MANIFESTS_MAX } from '../base/limits/manifests.ts';
 import { CHANGE_BYTES_MAX } from '../base/limits/write.ts';
-import { type MsRange, msRangeOf } from '../base/ms-ranges.ts';
+import { type MsRange, msRangeOf } from '../base/time/ms-ranges.ts';
 import {
   ATTRIBUTE_COLUMN_FIRST,
   areEpochsCurrent,

@@ -1,7 +1,7 @@
 /**
- * Receives the objects of a table that is being restored (catalog/decide-table-restore.ts), and
- * adds them to its tiles. An object that is larger than a request arrives in chunks. These are kept
- * in the object store, because in a cluster each may reach a different member.
+ * Receives the objects of a table that is being restored (catalog/tables/decide-table-restore.ts),
+ * and adds them to its tiles. An object that is larger than a request arrives in chunks. These are
+ * kept in the object store, because in a cluster each may reach a different member.
  *
  * Every step can be retried: a tile's objects arrive in order, and each states its position.
  */
@@ -18,7 +18,7 @@ import {
   tableInRestore,
 } from '../catalog/api.ts';
 import type { Clock } from '../host/clock.ts';
-import { createWhole, type Disk } from '../host/disk.ts';
+import { createWhole, type Disk } from '../host/files/disk.ts';
 import { fileChecksum, type MagneticStore } from '../magnetic/api.ts';
 import type { Objects } from '../substrate/objects/api.ts';
 import {

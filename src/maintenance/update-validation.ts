@@ -5,7 +5,7 @@
  */
 import { assertDefined } from '../base/assert.ts';
 import { validation } from '../base/errors.ts';
-import { isHiddenColumn } from '../base/hidden-columns.ts';
+import { isHiddenColumn } from '../base/rows/hidden-columns.ts';
 import type { StoredType } from '../base/types.ts';
 import { ATTRIBUTE_COLUMN_FIRST, SCALAR_TYPES, type TableSchema } from '../catalog/api.ts';
 import { type RowGroup, storedRowsError, typeCode, valueBytes } from '../ingest/api.ts';

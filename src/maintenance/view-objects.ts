@@ -7,10 +7,10 @@
 
 import { assertDefined } from '../base/assert.ts';
 import type { Nanos } from '../base/brand.ts';
+import type { Steps } from '../base/concurrency/steps.ts';
 import { validation } from '../base/errors.ts';
 import { VIEW_STRING_BYTES_MAX } from '../base/limits/views.ts';
-import { floorMs } from '../base/ms-ranges.ts';
-import type { Steps } from '../base/steps.ts';
+import { floorMs } from '../base/time/ms-ranges.ts';
 import { ALL_TIMES, type StoredType } from '../base/types.ts';
 import type { Catalog } from '../catalog/api.ts';
 import {
@@ -25,8 +25,8 @@ import { runInTurns } from '../host/timers.ts';
 import { type MemoryStore, SealedTile, type TileImage, type TileSnapshot } from '../memory/api.ts';
 import type { ResultRow, ViewObjects } from '../query/execute/api.ts';
 import { DownsampledRows } from './downsampled-rows.ts';
-import { type InliningDeps, inlineManifest } from './inline-manifest.ts';
-import type { TileScheduler } from './tile-scheduler.ts';
+import { type InliningDeps, inlineManifest } from './offload/inline-manifest.ts';
+import type { TileScheduler } from './scheduler/tile-scheduler.ts';
 import { superseded } from './view-replacement.ts';
 
 export interface ViewObjectsOptions extends InliningDeps {
@@ -111,7 +111,8 @@ function positionsOf(
 }
 
 /**
- * The view's schema has its dimensions and measures in the order of its columns (catalog/view.ts).
+ * The view's schema has its dimensions and measures in the order of its columns
+ * (catalog/views/view.ts).
  */
 function* imageOf(view: TableEntry, rows: readonly ResultRow[]): Steps<TileImage> {
   const { attributes, dimensions } = view.schema;

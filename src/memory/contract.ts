@@ -12,7 +12,7 @@ import type { ColumnTypes, WriteBatch } from './log/write-batch.ts';
 
 /**
  * A dimension by its id in the catalog (dense per table, 0 … 127) and the value of one record. The
- * name is the dimension's series key (catalog/table-schema.ts), which never changes.
+ * name is the dimension's series key (catalog/tables/table-schema.ts), which never changes.
  */
 export interface DimensionValue {
   readonly id: number;

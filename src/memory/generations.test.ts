@@ -11,7 +11,7 @@ import {
   seriesNamed,
   TABLE,
   TILE,
-} from '../../test/support/memory-model.ts';
+} from '../../test/support/models/memory-model.ts';
 import type { GenerationId } from '../base/brand.ts';
 import { createMemoryStore, type MemoryStore, spaceOf, TileChanged } from './api.ts';
 

@@ -18,7 +18,7 @@ import {
   seriesNamed,
   TABLE,
   TILE,
-} from '../../test/support/memory-model.ts';
+} from '../../test/support/models/memory-model.ts';
 import type { Nanos } from '../base/brand.ts';
 import {
   createMemoryStore,

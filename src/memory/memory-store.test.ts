@@ -12,7 +12,7 @@ import {
   seriesNamed,
   TABLE,
   TILE,
-} from '../../test/support/memory-model.ts';
+} from '../../test/support/models/memory-model.ts';
 import type { Nanos } from '../base/brand.ts';
 import { CHUNK_ROWS_MAX, MEMORY_SLAB_BYTES } from '../base/limits/store.ts';
 import { createMemoryStore, type MemoryStore, Slabs } from './api.ts';

@@ -10,10 +10,10 @@
  */
 
 import type { Registry } from 'prom-client';
-import { smaller } from '../base/arithmetic.ts';
 import { assert } from '../base/assert.ts';
 import type { GenerationId, LogIndex, Nanos, ShardId, TableId } from '../base/brand.ts';
 import { ServiceError } from '../base/errors.ts';
+import { smaller } from '../base/numbers/arithmetic.ts';
 import { ALL_TIMES, type RowBounds } from '../base/types.ts';
 import type { Log, LogFollower } from '../substrate/wal/api.ts';
 import type { Rectangle } from '../tiles/api.ts';

@@ -1,6 +1,6 @@
 /** Tests following, taking over and giving up a shard. test/sim does the same in random order. */
 import { describe, expect, it, vi } from 'vitest';
-import { ContestedLogs } from '../../test/support/contested-logs.ts';
+import { ContestedLogs } from '../../test/support/faults/contested-logs.ts';
 import {
   ALL_TIME,
   batchOf,
@@ -15,10 +15,10 @@ import {
   seriesNamed,
   TABLE,
   TILE,
-} from '../../test/support/memory-model.ts';
+} from '../../test/support/models/memory-model.ts';
 import { seededRandom } from '../../test/support/seeded-random.ts';
 import type { GenerationId, LogIndex, Nanos, ShardId } from '../base/brand.ts';
-import { LOAD_COLUMN_ID } from '../base/hidden-columns.ts';
+import { LOAD_COLUMN_ID } from '../base/rows/hidden-columns.ts';
 import { type FollowedLogs, InMemoryLogs, StaleWriter } from '../substrate/wal/api.ts';
 import {
   createMemoryStore,

@@ -16,7 +16,7 @@
  */
 import { assert } from '../base/assert.ts';
 import type { GenerationId, LogIndex, ShardId } from '../base/brand.ts';
-import { PriorityQueue } from '../base/priority-queue.ts';
+import { PriorityQueue } from '../base/collections/priority-queue.ts';
 import {
   type Log,
   type LogEntry,

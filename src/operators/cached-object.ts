@@ -2,9 +2,10 @@
  * Describes an object to the thread that decodes it, and estimates the memory that it takes once it
  * is decoded. Pure.
  */
-import { sumOf } from '../base/arithmetic.ts';
+
 import { assertDefined } from '../base/assert.ts';
 import type { TableId } from '../base/brand.ts';
+import { sumOf } from '../base/numbers/arithmetic.ts';
 import type { StoredType } from '../base/types.ts';
 import type { TableEntry } from '../catalog/api.ts';
 import type { MagneticStore, ReadableObject, StoredFile } from '../magnetic/api.ts';
@@ -29,7 +30,9 @@ export interface CachedObject extends ReadableObject {
 interface CachedColumn {
   readonly id: number;
   readonly type: StoredType;
-  /** The size of its distinct strings, if the column is large (magnetic/large-columns.ts). */
+  /**
+   * The size of its distinct strings, if the column is large (magnetic/format/large-columns.ts).
+   */
   readonly textBytes?: number;
 }
 

@@ -1,6 +1,6 @@
 /** Estimates the work and the memory of a kernel before it reads any rows. Pure. */
 
-import { sumOf } from '../base/arithmetic.ts';
+import { sumOf } from '../base/numbers/arithmetic.ts';
 import { SUMMARY_ROWS_PER_CELL_MIN } from '../magnetic/api.ts';
 import { cachedCells } from './cached-object.ts';
 import { binsMax, type Extent, groupsMax, rowsOf } from './extents.ts';

@@ -1,5 +1,5 @@
 /** Finds the objects that an ASOF join reads only while some key has no nearer row. Pure. */
-import { larger, smaller } from '../base/arithmetic.ts';
+import { larger, smaller } from '../base/numbers/arithmetic.ts';
 import { extentsOf, timesOf } from './extents.ts';
 import type { TimeRange } from './filter.ts';
 import { type BySeries, type Scan, scanOf } from './operators.ts';

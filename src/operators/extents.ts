@@ -1,6 +1,6 @@
 /** Derives the rows, series, times and groups of splits from their statistics. Pure. */
 
-import { larger, smaller, sumOf } from '../base/arithmetic.ts';
+import { larger, smaller, sumOf } from '../base/numbers/arithmetic.ts';
 import { type ScanKernel, valueKeysOf } from './kernel.ts';
 import type { ObjectSplit, Split } from './splits.ts';
 import { COSTS } from './thresholds.ts';

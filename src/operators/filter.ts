@@ -5,9 +5,9 @@
  * (KernelColumn). map-columns.ts translates them. Times are nanoseconds since 1970.
  */
 
-import { larger, smaller } from '../base/arithmetic.ts';
 import type { Nanos } from '../base/brand.ts';
 import { noOtherFields } from '../base/fast-paths.ts';
+import { larger, smaller } from '../base/numbers/arithmetic.ts';
 import { ALL_TIMES, type RowBounds, type StoredType } from '../base/types.ts';
 
 export type KernelColumn =

@@ -6,7 +6,7 @@
  * which every small statement has, are read directly.
  */
 
-import { sumOf } from '../base/arithmetic.ts';
+import { sumOf } from '../base/numbers/arithmetic.ts';
 import type { Computed, Filter, Operand } from './filter.ts';
 import type { KernelAggregate, ScanKernel } from './kernel.ts';
 

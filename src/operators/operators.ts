@@ -9,7 +9,7 @@
  */
 
 import type { GenerationId } from '../base/brand.ts';
-import type { SqlTemplate } from '../base/sql-template.ts';
+import type { SqlTemplate } from '../base/text/sql-template.ts';
 import type { Handover, StoreTraffic } from '../magnetic/api.ts';
 import type { SnapshotDescriptor, SnapshotStatistics, TileImage } from '../memory/api.ts';
 import { mapScans, type Ordered, partitionsIn } from './by-series.ts';

@@ -4,8 +4,9 @@
  *
  *     subplans ─► blocks by the hash of their keys ─► a subplan for each share ─► few rows
  */
-import { sumOf } from '../base/arithmetic.ts';
+
 import { assertDefined } from '../base/assert.ts';
+import { sumOf } from '../base/numbers/arithmetic.ts';
 import {
   type Exchange,
   type Fragment,

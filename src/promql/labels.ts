@@ -1,5 +1,5 @@
 /** Sets of labels, which identify series. */
-import { NAME_LABEL } from '../base/metric-names.ts';
+import { NAME_LABEL } from '../base/rows/metric-names.ts';
 
 /** Names and values in turn, sorted by name. No value is empty. */
 export type Labels = readonly string[];

@@ -2,7 +2,7 @@
 
 import { validation } from '../base/errors.ts';
 import { ACTIVE_SERIES_MS, PROMQL_STEPS_MAX } from '../base/limits/promql.ts';
-import { TABLE_LABEL } from '../base/metric-names.ts';
+import { TABLE_LABEL } from '../base/rows/metric-names.ts';
 import { selectionsOf, stepCount } from './evaluate/steps.ts';
 import type { Matcher } from './matchers.ts';
 import type { Steps } from './parse/ast.ts';

@@ -2,7 +2,7 @@
 import { deserialize, serialize } from 'node:v8';
 import { assert } from '../base/assert.ts';
 import type { ScanSource } from '../engine/api.ts';
-import { movable } from '../host/thread-messages.ts';
+import { movable } from '../host/threads/thread-messages.ts';
 import { blocksOf, type Scan } from '../operators/api.ts';
 import type { ReadingThread, RunContext } from '../scan/api.ts';
 import { Budget } from './budget.ts';

@@ -11,7 +11,7 @@ export const NEXT_TO_ABSENT = ABSENT * (1 + Number.EPSILON);
 /**
  * Samples in the order of time. The arrays are reused from series to series. Besides times and
  * values, downsampled series have further lanes: `samples`, and perhaps `resets`
- * (base/downsampling.ts).
+ * (base/rows/downsampling.ts).
  */
 export class Samples {
   times = new Float64Array(256);

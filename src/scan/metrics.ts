@@ -1,6 +1,6 @@
 /** Defines metrics of the rows that processes of a cluster read for each other. */
 import { Counter } from 'prom-client';
-import type { Registry } from '../host/metrics.ts';
+import type { Registry } from '../host/metrics/metrics.ts';
 
 /** Counts the fragments that other processes read for this one. */
 export interface RemoteFragmentMetrics {

@@ -4,8 +4,8 @@ import type { Readiness } from '../api/admin/api.ts';
 import type { Clock } from '../host/clock.ts';
 import type { Config } from '../host/config/config.ts';
 import type { Logger } from '../host/logger.ts';
-import type { Registry } from '../host/metrics.ts';
-import type { Certificates } from './certificate.ts';
+import type { Registry } from '../host/metrics/metrics.ts';
+import type { Certificates } from './network/certificate.ts';
 import type { Platform } from './platform.ts';
 
 export interface ServerDeps {

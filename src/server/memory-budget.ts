@@ -1,11 +1,11 @@
 /** Creates the memory budget of a server, and adds the consumers that live in shared memory. */
 import { MEMORY_STORE_PRESSURE_SHARE } from '../base/limits/memory.ts';
 import type { Config } from '../host/config/config.ts';
-import { HeapTuner } from '../host/heap-tuning.ts';
-import { cacheInHeap, MemoryBudget, type MemoryConsumers } from '../host/memory-budget.ts';
-import { systemMemory } from '../host/process-memory.ts';
-import { seriesCacheBytes, seriesCaches } from '../host/series-cache-limits.ts';
-import { ThreadMemoryTable } from '../host/thread-memory.ts';
+import { HeapTuner } from '../host/memory/heap-tuning.ts';
+import { cacheInHeap, MemoryBudget, type MemoryConsumers } from '../host/memory/memory-budget.ts';
+import { systemMemory } from '../host/memory/process-memory.ts';
+import { seriesCacheBytes, seriesCaches } from '../host/memory/series-cache-limits.ts';
+import { ThreadMemoryTable } from '../host/memory/thread-memory.ts';
 import { systemTimers } from '../host/timers.ts';
 import { bodyBufferBytes } from '../http/body-buffers.ts';
 import type { MemoryStore } from '../memory/api.ts';

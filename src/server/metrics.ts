@@ -2,10 +2,10 @@
 import { Counter, Gauge } from 'prom-client';
 import type { BackupMetrics, BackupStatus } from '../backup/api.ts';
 import type { Catalog } from '../catalog/api.ts';
-import { CACHES, CacheCounts, type CacheEvent } from '../host/cache-counts.ts';
-import type { DiskMetrics } from '../host/disk-space.ts';
-import type { MemoryBudget } from '../host/memory-budget.ts';
-import type { Registry } from '../host/metrics.ts';
+import type { DiskMetrics } from '../host/files/disk-space.ts';
+import type { MemoryBudget } from '../host/memory/memory-budget.ts';
+import { CACHES, CacheCounts, type CacheEvent } from '../host/metrics/cache-counts.ts';
+import type { Registry } from '../host/metrics/metrics.ts';
 import type { ServerState, ServersState } from '../substrate/nats/api.ts';
 
 export interface StorageMetrics extends DiskMetrics {

@@ -8,8 +8,8 @@
  */
 import type { WorkerHandlers } from '../api/api.ts';
 import { assertDefined } from '../base/assert.ts';
+import { SerialQueue } from '../base/concurrency/serial-queue.ts';
 import { STRAY_COPIES_MS_MAX } from '../base/limits/cluster.ts';
-import { SerialQueue } from '../base/serial-queue.ts';
 import { announceWorker } from '../cluster/api.ts';
 import { BackgroundTask } from '../host/background-task.ts';
 import { MagneticStore, magneticMetrics } from '../magnetic/api.ts';
@@ -17,11 +17,16 @@ import { serveCompaction } from '../maintenance/api.ts';
 import { createMemoryStore } from '../memory/api.ts';
 import { fragmentRunnerMetrics } from '../scan/api.ts';
 import type { ServerDeps } from './deps.ts';
-import { memberOf } from './endpoints.ts';
-import { fragmentReader, openObjectCache, openWorkerPool, watchDisk } from './query-workers.ts';
-import { newSealer } from './sealer.ts';
+import { memberOf } from './network/endpoints.ts';
+import {
+  fragmentReader,
+  openObjectCache,
+  openWorkerPool,
+  watchDisk,
+} from './services/query-workers.ts';
+import { newSealer } from './services/sealer.ts';
 import { stopInOrder } from './stop-in-order.ts';
-import type { Storage } from './storage.ts';
+import type { Storage } from './storage/storage.ts';
 
 export type WorkerDeps = Pick<ServerDeps, 'config' | 'logger' | 'registry' | 'platform'>;
 

@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { scaled } from '../../test/harness/scale.ts';
-import { history, play, space, TABLE, time } from '../../test/support/tile-history.ts';
+import { history, play, space, TABLE, time } from '../../test/support/models/tile-history.ts';
 import type { Nanos } from '../base/brand.ts';
-import { runSteps } from '../base/steps.ts';
+import { runSteps } from '../base/concurrency/steps.ts';
 import {
   coalesced,
   isOffloadable,

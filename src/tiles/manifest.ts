@@ -9,8 +9,9 @@
  * tiles can change, so a late row, a mutation or expiry first inlines the manifest. The tiles of a
  * manifest have no hot rows, deleted rows or deletion lists.
  */
-import { larger, smaller } from '../base/arithmetic.ts';
+
 import type { Nanos, TableId } from '../base/brand.ts';
+import { larger, smaller } from '../base/numbers/arithmetic.ts';
 import { generationsOf, type Rectangle, type Tile } from './tile.ts';
 
 export interface Manifest {

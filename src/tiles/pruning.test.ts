@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { newObject } from '../../test/support/tile-history.ts';
+import { newObject } from '../../test/support/models/tile-history.ts';
 import type { Nanos } from '../base/brand.ts';
-import { hash32 } from '../base/hash.ts';
+import { hash32 } from '../base/bytes/hash.ts';
 import type { RowBounds } from '../base/types.ts';
 import { canHold, spaceRangesOf } from './pruning.ts';
 import type { TileObject } from './tile-object.ts';

@@ -3,7 +3,7 @@
  * it never skips a matching row, but may keep ranges and objects that have none.
  */
 
-import { hash32 } from '../base/hash.ts';
+import { hash32 } from '../base/bytes/hash.ts';
 import type { RowBounds } from '../base/types.ts';
 import { MEASURE_NAME_ID, RANGE_CHARS_MAX } from './series-facts.ts';
 import type { Rectangle } from './tile.ts';

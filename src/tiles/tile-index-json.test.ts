@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { history, newObject, OTHER, play, TABLE } from '../../test/support/tile-history.ts';
+import { history, newObject, OTHER, play, TABLE } from '../../test/support/models/tile-history.ts';
 import type { Nanos, TableId, TileId } from '../base/brand.ts';
 import { TileIndex } from './tile-index.ts';
 import {

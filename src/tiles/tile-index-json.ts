@@ -22,7 +22,7 @@
  */
 import { assert, assertDefined } from '../base/assert.ts';
 import type { GenerationId, TableId, TileId } from '../base/brand.ts';
-import { type Lazy, LazyArray } from '../base/lazy-json.ts';
+import { type Lazy, LazyArray } from '../base/text/lazy-json.ts';
 import type { Manifest } from './manifest.ts';
 import { type ManifestJson, manifestFromJson, manifestToJson } from './manifest-json.ts';
 import { SharedLists } from './shared-lists.ts';

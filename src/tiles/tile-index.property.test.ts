@@ -1,6 +1,13 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { history, OTHER, play, space, TABLE, time } from '../../test/support/tile-history.ts';
+import {
+  history,
+  OTHER,
+  play,
+  space,
+  TABLE,
+  time,
+} from '../../test/support/models/tile-history.ts';
 import type { Nanos, TileId } from '../base/brand.ts';
 import { contains, overlap, type Rectangle, storedIn, type Tile } from './tile.ts';
 import type { TileTree } from './tile-tree.ts';

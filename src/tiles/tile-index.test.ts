@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { newObject } from '../../test/support/tile-history.ts';
+import { newObject } from '../../test/support/models/tile-history.ts';
 import type { GenerationId, Nanos, TableId, TileId } from '../base/brand.ts';
 import { WHOLE_PLANE } from './tile.ts';
 import { TileIndex } from './tile-index.ts';

@@ -8,7 +8,7 @@
  */
 import { assert, assertDefined } from '../base/assert.ts';
 import type { GenerationId, TableId, TileId } from '../base/brand.ts';
-import { PersistentMap } from '../base/persistent-map.ts';
+import { PersistentMap } from '../base/collections/persistent-map.ts';
 import { isOffloadable, type Manifest, ManifestsNeeded } from './manifest.ts';
 import {
   generationsOf,

@@ -76,7 +76,7 @@ export type CheckedRange = readonly [offset: number, bytes: number, crc32: numbe
 
 /**
  * Locates the end of an object's file, from which all its other parts can be found and verified
- * (magnetic/object-tail.ts).
+ * (magnetic/format/object-tail.ts).
  */
 export interface ObjectTail {
   readonly offset: number;

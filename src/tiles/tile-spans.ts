@@ -3,7 +3,7 @@
  * parts of one run of time cuts (tile-tree.ts), so it is a rectangle. It may include small
  * manifests, which its own then replaces.
  */
-import type { Steps } from '../base/steps.ts';
+import type { Steps } from '../base/concurrency/steps.ts';
 import { isOffloadable, type Manifest } from './manifest.ts';
 import { type Axis, above, below, type Rectangle, type Tile, WHOLE_PLANE } from './tile.ts';
 import { tileObjectToJson } from './tile-object-json.ts';

@@ -17,7 +17,7 @@
  */
 
 import type { GenerationId, Nanos, TableId, TileId } from '../base/brand.ts';
-import { hash32 } from '../base/hash.ts';
+import { hash32 } from '../base/bytes/hash.ts';
 import { type TileObject, withBase } from './tile-object.ts';
 
 export interface Rectangle {

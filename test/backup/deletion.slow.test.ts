@@ -1,8 +1,8 @@
 /** When a backup deletes files, and when it must not. */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { UploadLock, withSweepLock } from '../../src/backup/locks.ts';
-import { candidatesFor, MACHINE, withBackup } from '../../src/server/open-backup.ts';
+import { UploadLock, withSweepLock } from '../../src/backup/repository/locks.ts';
+import { candidatesFor, MACHINE, withBackup } from '../../src/server/backup/open-backup.ts';
 import { backedUp, change } from './backed-up.ts';
 import { HOUR, RETENTION_MS } from './model-server.ts';
 import { archivedRows, expectState, filesOf, forget } from './restored.ts';

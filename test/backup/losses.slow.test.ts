@@ -1,8 +1,8 @@
 /** What a server reports, and what a restore gives, when a backup has lost files. */
 import { rmSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { incompleteSpans, withBackup } from '../../src/server/open-backup.ts';
-import { runCommand } from '../support/tessera.ts';
+import { incompleteSpans, withBackup } from '../../src/server/backup/open-backup.ts';
+import { runCommand } from '../support/servers/tessera.ts';
 import { backedUp, change } from './backed-up.ts';
 import { HOUR, MINUTE } from './model-server.ts';
 import { contentsAt, expectState, filesOf } from './restored.ts';

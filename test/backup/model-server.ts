@@ -19,20 +19,20 @@ import {
 } from '../../src/backup/api.ts';
 import { assertDefined } from '../../src/base/assert.ts';
 import type { LogIndex } from '../../src/base/brand.ts';
+import { runSteps } from '../../src/base/concurrency/steps.ts';
 import { BACKUP_INTERVAL_MS, BACKUP_STOP_RETRY_MS } from '../../src/base/limits/backup.ts';
-import { runSteps } from '../../src/base/steps.ts';
 import { offloadRecord, readSetOf, storedObjects } from '../../src/catalog/api.ts';
 import { type Clock, systemClock } from '../../src/host/clock.ts';
 import type { BackupLocation } from '../../src/host/config/backup-config.ts';
 import { readConfig } from '../../src/host/config/config.ts';
+import { nodeDisk } from '../../src/host/files/node-disk.ts';
 import { createLogger } from '../../src/host/logger.ts';
-import { nodeDisk } from '../../src/host/node-disk.ts';
 import type { Random } from '../../src/host/random.ts';
 import type { Timers } from '../../src/host/timers.ts';
-import { ServerBackup } from '../../src/server/backup.ts';
-import { prepareDataDirectory } from '../../src/server/backup-at-start.ts';
-import { MACHINE } from '../../src/server/open-backup.ts';
-import { directoryStorage } from '../../src/server/storage.ts';
+import { ServerBackup } from '../../src/server/backup/backup.ts';
+import { prepareDataDirectory } from '../../src/server/backup/backup-at-start.ts';
+import { MACHINE } from '../../src/server/backup/open-backup.ts';
+import { directoryStorage } from '../../src/server/storage/storage.ts';
 import {
   type Manifest,
   type ManifestContents,
@@ -46,7 +46,7 @@ import {
   type TileObject,
   tileObjectToJson,
 } from '../../src/tiles/api.ts';
-import { shareCatalog } from '../support/new-catalog.ts';
+import { shareCatalog } from '../support/components/new-catalog.ts';
 
 export const MINUTE = 60_000;
 export const HOUR = 60 * MINUTE;

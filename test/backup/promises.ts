@@ -7,7 +7,7 @@ import {
   incompleteSpans,
   type OpenBackup,
   withBackup,
-} from '../../src/server/open-backup.ts';
+} from '../../src/server/backup/open-backup.ts';
 import type { ModelServer, State, World } from './model-server.ts';
 import { contentsAt, expectState, filesOf, unencryptedFiles } from './restored.ts';
 

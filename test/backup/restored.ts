@@ -4,19 +4,19 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, vi } from 'vitest';
 import { forgetTimeline, restore } from '../../src/backup/api.ts';
-import { readSegments } from '../../src/backup/chains.ts';
-import { parseSegmentRange } from '../../src/backup/layout.ts';
+import { readSegments } from '../../src/backup/repository/chains.ts';
+import { parseSegmentRange } from '../../src/backup/repository/layout.ts';
 import type { LogIndex } from '../../src/base/brand.ts';
+import { nodeDisk } from '../../src/host/files/node-disk.ts';
 import { createLogger } from '../../src/host/logger.ts';
-import { nodeDisk } from '../../src/host/node-disk.ts';
 import {
   MACHINE,
   type OpenBackup,
   type RestoreRequest,
   selectPoint,
   withBackup,
-} from '../../src/server/open-backup.ts';
-import { newDataDirectory } from '../../src/server/restored-directory.ts';
+} from '../../src/server/backup/open-backup.ts';
+import { newDataDirectory } from '../../src/server/backup/restored-directory.ts';
 import { seededRandom } from '../support/seeded-random.ts';
 import { ModelServer, type State, World } from './model-server.ts';
 

@@ -13,9 +13,9 @@ import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { needs } from '../harness/needs.ts';
 import { scaled } from '../harness/scale.ts';
-import { pythonPackages } from '../support/installed-tools.ts';
-import { FAILS_LATE, fetchResult, writeLines } from '../support/result-call.ts';
-import { sharedTessera } from '../support/shared-tessera.ts';
+import { pythonPackages } from '../support/clients/installed-tools.ts';
+import { FAILS_LATE, fetchResult, writeLines } from '../support/clients/result-call.ts';
+import { sharedTessera } from '../support/servers/shared-tessera.ts';
 import { testSeed } from '../support/test-seed.ts';
 
 const PACKAGES = ['pyarrow==27.0.0', 'pandas==3.1.2', 'polars==2.2.0', 'duckdb==2.0.1'];

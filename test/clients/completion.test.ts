@@ -20,7 +20,7 @@ import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { CreateDatabaseCommand, CreateTableCommand } from '@aws-sdk/client-timestream-write';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { runCommand, startTessera, type Tessera } from '../support/tessera.ts';
+import { runCommand, startTessera, type Tessera } from '../support/servers/tessera.ts';
 
 const PROGRAM = `"${process.execPath}" "${join(process.cwd(), 'bin', 'tessera.cjs')}"`;
 

@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { needs } from '../harness/needs.ts';
-import { pythonPackages } from '../support/installed-tools.ts';
-import { rowsOf } from '../support/rows.ts';
-import { sharedTessera } from '../support/shared-tessera.ts';
+import { pythonPackages } from '../support/clients/installed-tools.ts';
+import { sharedTessera } from '../support/servers/shared-tessera.ts';
+import { rowsOf } from '../support/sql/rows.ts';
 
 const PACKAGES = ['dbt-core==1.10.23', 'dbt-trino==1.10.6'];
 

@@ -7,9 +7,9 @@ import {
 } from '@aws-sdk/client-timestream-write';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { needsDeployment } from '../harness/needs.ts';
-import { CommandFolder } from '../support/command-folder.ts';
-import { type GuideBlock, guideBlocks } from '../support/guide-blocks.ts';
-import { clientsOf } from '../support/tessera.ts';
+import { CommandFolder } from '../support/clients/command-folder.ts';
+import { type GuideBlock, guideBlocks } from '../support/clients/guide-blocks.ts';
+import { clientsOf } from '../support/servers/tessera.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..');
 
@@ -27,7 +27,7 @@ const NOT_RUN: Readonly<Record<string, string>> = {
   'FILES=':
     'is for machines of these addresses; test/operations/move-account.test.ts has them on one',
   'AWS_PROFILE=work':
-    'needs an account; test/e2e/timestream.slow.test.ts has a second server for it',
+    'needs an account; test/e2e/commands/timestream.slow.test.ts has a second server for it',
   'npx tessera backup restore s3': 'needs a cluster; test/cluster/backup.test.ts has one',
   'npx tessera backup create s3': 'needs a cluster; test/cluster/backup.test.ts has one',
   'export OTEL_': 'configures an exporter; test/clients/otlp-exporters.test.ts runs two with it',

@@ -19,12 +19,12 @@ import { parquetReadObjects } from 'hyparquet';
 import { compressors } from 'hyparquet-compressors';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { needs } from '../harness/needs.ts';
-import { CommandFolder, type StartedServer } from '../support/command-folder.ts';
-import { drawPanel } from '../support/grafana-panels.ts';
-import { codeBlocks, codeBlockWith } from '../support/guide-blocks.ts';
-import { pythonSdk } from '../support/installed-tools.ts';
-import { rowsOf } from '../support/rows.ts';
-import { clientsOf } from '../support/tessera.ts';
+import { CommandFolder, type StartedServer } from '../support/clients/command-folder.ts';
+import { drawPanel } from '../support/clients/grafana-panels.ts';
+import { codeBlocks, codeBlockWith } from '../support/clients/guide-blocks.ts';
+import { pythonSdk } from '../support/clients/installed-tools.ts';
+import { clientsOf } from '../support/servers/tessera.ts';
+import { rowsOf } from '../support/sql/rows.ts';
 
 const MINUTE = 60_000;
 const DAY = 86_400_000;

@@ -3,15 +3,15 @@ import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { needs } from '../harness/needs.ts';
+import { ICEBERG_PACKAGES, startReader } from '../support/clients/iceberg-reader.ts';
+import { startJavaClient, startPyIceberg } from '../support/clients/iceberg-refresh.ts';
+import { pythonPackages } from '../support/clients/installed-tools.ts';
 import {
   type ClockedServer,
   point,
   retention,
   startClockedServer,
-} from '../support/clocked-server.ts';
-import { ICEBERG_PACKAGES, startReader } from '../support/iceberg-reader.ts';
-import { startJavaClient, startPyIceberg } from '../support/iceberg-refresh.ts';
-import { pythonPackages } from '../support/installed-tools.ts';
+} from '../support/servers/clocked-server.ts';
 
 const HOUR_MS = 3_600_000;
 const PROPERTIES = {

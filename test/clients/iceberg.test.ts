@@ -5,21 +5,21 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { needs } from '../harness/needs.ts';
 import {
-  type ClockedServer,
-  point,
-  retention,
-  startClockedServer,
-} from '../support/clocked-server.ts';
-import {
   ICEBERG_PACKAGES,
   type IcebergReader,
   type Read,
   startReader,
-} from '../support/iceberg-reader.ts';
-import { pythonPackages } from '../support/installed-tools.ts';
-import { FLEET_TILE_ROWS, hostOf, retile, writeFleet } from '../support/retiled-table.ts';
+} from '../support/clients/iceberg-reader.ts';
+import { pythonPackages } from '../support/clients/installed-tools.ts';
 import { seededRandom } from '../support/seeded-random.ts';
+import {
+  type ClockedServer,
+  point,
+  retention,
+  startClockedServer,
+} from '../support/servers/clocked-server.ts';
 import { testSeed } from '../support/test-seed.ts';
+import { FLEET_TILE_ROWS, hostOf, retile, writeFleet } from '../support/workloads/retiled-table.ts';
 
 const HOUR = 3_600_000;
 const STEPS = 8;

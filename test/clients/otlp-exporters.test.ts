@@ -2,10 +2,10 @@
 import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { needs } from '../harness/needs.ts';
-import { codeBlockWith } from '../support/guide-blocks.ts';
-import { npmPackages, pythonPackages } from '../support/installed-tools.ts';
-import { rowsOf } from '../support/rows.ts';
-import { sharedTessera } from '../support/shared-tessera.ts';
+import { codeBlockWith } from '../support/clients/guide-blocks.ts';
+import { npmPackages, pythonPackages } from '../support/clients/installed-tools.ts';
+import { sharedTessera } from '../support/servers/shared-tessera.ts';
+import { rowsOf } from '../support/sql/rows.ts';
 
 const PYTHON_PACKAGES = ['opentelemetry-exporter-otlp==1.46.2', 'opentelemetry-sdk==1.46.2'];
 const JSON_EXPORTER = '@opentelemetry/exporter-metrics-otlp-http';

@@ -10,9 +10,9 @@ import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { freePorts } from '../../src/cli/processes/free-ports.ts';
 import { type ApiResponse, differenceOf, matrixOf, promqlClient } from '../promql/client.ts';
-import { codeBlockWith } from '../support/guide-blocks.ts';
-import { rowsOf } from '../support/rows.ts';
-import { runCommand, startTessera, type Tessera } from '../support/tessera.ts';
+import { codeBlockWith } from '../support/clients/guide-blocks.ts';
+import { runCommand, startTessera, type Tessera } from '../support/servers/tessera.ts';
+import { rowsOf } from '../support/sql/rows.ts';
 
 const PATIENT = { timeout: 120_000, interval: 500 };
 const GUIDE = 'docs/guides/alerting.md';

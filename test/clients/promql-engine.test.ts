@@ -12,9 +12,9 @@ import {
   type Query,
 } from '../promql/client.ts';
 import { RandomMetrics } from '../promql/random-queries.ts';
-import { startClockedServer } from '../support/clocked-server.ts';
-import { installed, QUICK_GO_BUILD, runInstaller } from '../support/installed-tools.ts';
-import type { SentSeries } from '../support/messages.ts';
+import { installed, QUICK_GO_BUILD, runInstaller } from '../support/clients/installed-tools.ts';
+import type { SentSeries } from '../support/clients/messages.ts';
+import { startClockedServer } from '../support/servers/clocked-server.ts';
 
 const ENGINE = 'github.com/prometheus/prometheus/promql@v0.314.0';
 const SEED = Number(process.env['PROMQL_SEED'] ?? 1);

@@ -2,9 +2,9 @@ import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { needs } from '../harness/needs.ts';
-import { CommandFolder } from '../support/command-folder.ts';
-import { codeBlockWith } from '../support/guide-blocks.ts';
-import { pythonSdk } from '../support/installed-tools.ts';
+import { CommandFolder } from '../support/clients/command-folder.ts';
+import { codeBlockWith } from '../support/clients/guide-blocks.ts';
+import { pythonSdk } from '../support/clients/installed-tools.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..');
 const directory = new CommandFolder();

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { needs } from '../harness/needs.ts';
-import { pythonPackages } from '../support/installed-tools.ts';
-import { sharedTessera } from '../support/shared-tessera.ts';
+import { pythonPackages } from '../support/clients/installed-tools.ts';
+import { sharedTessera } from '../support/servers/shared-tessera.ts';
 
 /** These versions fit together. */
 const PACKAGES = [

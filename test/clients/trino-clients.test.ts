@@ -9,8 +9,8 @@ import {
   pythonPackages,
   QUICK_GO_BUILD,
   runInstaller,
-} from '../support/installed-tools.ts';
-import { sharedTessera } from '../support/shared-tessera.ts';
+} from '../support/clients/installed-tools.ts';
+import { sharedTessera } from '../support/servers/shared-tessera.ts';
 
 const PYTHON_PACKAGES = ['trino==0.340.0', 'sqlalchemy==2.1.10', 'pandas==3.1.2'];
 const NODE_PACKAGE = 'trino-client@0.2.9';

@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { startTessera, type Tessera } from '../support/tessera.ts';
+import { startTessera, type Tessera } from '../support/servers/tessera.ts';
 import { cluster, shareCluster } from './shared-cluster.ts';
 
 const RULES = resolve('deploy', 'prometheus', 'alerts.yaml');

@@ -13,11 +13,11 @@ import {
   WriteRecordsCommand,
 } from '@aws-sdk/client-timestream-write';
 import { afterAll, expect, test } from 'vitest';
-import { CLUSTER_ZONES, type CommonParts, startCommonParts } from '../support/cluster.ts';
-import type { Zone } from '../support/nats-servers.ts';
-import { rowsOf as valuesOf } from '../support/rows.ts';
-import { startS3Server } from '../support/s3-server.ts';
-import { runCommand, startTessera, type Tessera } from '../support/tessera.ts';
+import { CLUSTER_ZONES, type CommonParts, startCommonParts } from '../support/servers/cluster.ts';
+import type { Zone } from '../support/servers/nats-servers.ts';
+import { startS3Server } from '../support/servers/s3-server.ts';
+import { runCommand, startTessera, type Tessera } from '../support/servers/tessera.ts';
+import { rowsOf as valuesOf } from '../support/sql/rows.ts';
 import { rowsOf, Traffic } from './traffic.ts';
 
 const TARGET = 's3://backups/plant';

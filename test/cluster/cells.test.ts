@@ -5,10 +5,10 @@ import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { freePorts } from '../../src/cli/processes/free-ports.ts';
 import { connectNats } from '../../src/substrate/nats/api.ts';
 import { testScale } from '../harness/scale.ts';
-import { type CommonParts, startCommonParts } from '../support/cluster.ts';
-import { writeDuring } from '../support/moving-writers.ts';
-import { rowsOf } from '../support/rows.ts';
-import { clientsOf, makeDataDir, runCommand } from '../support/tessera.ts';
+import { type CommonParts, startCommonParts } from '../support/servers/cluster.ts';
+import { clientsOf, makeDataDir, runCommand } from '../support/servers/tessera.ts';
+import { rowsOf } from '../support/sql/rows.ts';
+import { writeDuring } from '../support/workloads/moving-writers.ts';
 
 /** Each has 10,000 rows. */
 const HOSTS = Math.ceil(1000 * Math.min(1, testScale) ** 2);

@@ -1,9 +1,9 @@
 /** A member with empty caches reads only what it needs of the objects in a distant store. */
 import { setTimeout } from 'node:timers/promises';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
-import { ColdMember, DAY_MS, SILENT_DEVICE, tagsOf } from '../support/cold-member.ts';
-import { bytesOf, roundTripsOf, type StoreRead } from '../support/distant-store.ts';
-import { newS3Account } from '../support/s3-server.ts';
+import { bytesOf, roundTripsOf, type StoreRead } from '../support/faults/distant-store.ts';
+import { ColdMember, DAY_MS, SILENT_DEVICE, tagsOf } from '../support/servers/cold-member.ts';
+import { newS3Account } from '../support/servers/s3-server.ts';
 
 const HISTORY = { devices: 100, readings: 3000, stepMs: DAY_MS / 48 };
 const TILE_ROWS = 40_000;

@@ -2,7 +2,7 @@
  * Network partitions between the processes of a cluster. The last letter of a process name is its
  * zone.
  */
-import type { Zone } from '../support/nats-servers.ts';
+import type { Zone } from '../support/servers/nats-servers.ts';
 
 export interface Cut {
   readonly isCut: (from: string, to: string) => boolean;

@@ -9,7 +9,7 @@ import {
   WriteRecordsCommand,
 } from '@aws-sdk/client-timestream-write';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { runCommand, startTessera, type Tessera } from '../support/tessera.ts';
+import { runCommand, startTessera, type Tessera } from '../support/servers/tessera.ts';
 
 /** Ten processes have to start and hold their first elections, on a machine that may be busy. */
 const START_MS_MAX = 110_000;

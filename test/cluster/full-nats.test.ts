@@ -11,10 +11,10 @@ import {
 import { DiscardPolicy, jetstreamManager } from '@nats-io/jetstream';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { NATS_USED_SHARE_MAX } from '../../src/base/limits/substrate.ts';
-import { CLUSTER_ZONES, type Cluster, startCluster } from '../support/cluster.ts';
-import { metric } from '../support/metric.ts';
-import { updateStream } from '../support/nats-servers.ts';
-import { rowsOf } from '../support/rows.ts';
+import { CLUSTER_ZONES, type Cluster, startCluster } from '../support/servers/cluster.ts';
+import { metric } from '../support/servers/metric.ts';
+import { updateStream } from '../support/servers/nats-servers.ts';
+import { rowsOf } from '../support/sql/rows.ts';
 
 const DatabaseName = 'brim';
 const TableName = 'texts';

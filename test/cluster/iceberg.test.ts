@@ -8,12 +8,12 @@ import {
 import { expect, it } from 'vitest';
 import { assertDefined } from '../../src/base/assert.ts';
 import { needs } from '../harness/needs.ts';
-import { point } from '../support/clocked-server.ts';
-import { fileAccess, loadTable, rowCount } from '../support/iceberg-client.ts';
-import { ICEBERG_PACKAGES, startReader } from '../support/iceberg-reader.ts';
-import { createTableUser } from '../support/iceberg-user.ts';
-import { pythonPackages } from '../support/installed-tools.ts';
-import { rowsOf } from '../support/rows.ts';
+import { fileAccess, loadTable, rowCount } from '../support/clients/iceberg-client.ts';
+import { ICEBERG_PACKAGES, startReader } from '../support/clients/iceberg-reader.ts';
+import { createTableUser } from '../support/clients/iceberg-user.ts';
+import { pythonPackages } from '../support/clients/installed-tools.ts';
+import { point } from '../support/servers/clocked-server.ts';
+import { rowsOf } from '../support/sql/rows.ts';
 import { cluster, shareCluster } from './shared-cluster.ts';
 
 shareCluster([], { another: 'a' });

@@ -9,11 +9,11 @@ import {
   WriteRecordsCommand,
 } from '@aws-sdk/client-timestream-write';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { METADATA_LOG } from '../../src/server/data-directory.ts';
+import { METADATA_LOG } from '../../src/server/storage/data-directory.ts';
 import { guardedStreamServers } from '../../src/substrate/metadata/api.ts';
-import { CLUSTER_ZONES } from '../support/cluster.ts';
-import type { Zone } from '../support/nats-servers.ts';
-import type { Tessera } from '../support/tessera.ts';
+import { CLUSTER_ZONES } from '../support/servers/cluster.ts';
+import type { Zone } from '../support/servers/nats-servers.ts';
+import type { Tessera } from '../support/servers/tessera.ts';
 import { cluster, shareCluster } from './shared-cluster.ts';
 import { Traffic } from './traffic.ts';
 

@@ -5,8 +5,8 @@ import type { AddressInfo } from 'node:net';
 import { describe, expect, type TestContext, test } from 'vitest';
 import { findNatsServer, spawnNats, waitForNats } from '../../src/cli/cluster/nats-server.ts';
 import { freePorts } from '../../src/cli/processes/free-ports.ts';
-import { natsCheck } from '../support/nats-check.ts';
-import { makeDataDir } from '../support/tessera.ts';
+import { natsCheck } from '../support/servers/nats-check.ts';
+import { makeDataDir } from '../support/servers/tessera.ts';
 
 async function startNats(onTestFinished: TestContext['onTestFinished']) {
   const directory = await makeDataDir();

@@ -15,7 +15,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'v
 import { findNatsServer, spawnNats, waitForNats } from '../../src/cli/cluster/nats-server.ts';
 import { freePorts } from '../../src/cli/processes/free-ports.ts';
 import { systemClock } from '../../src/host/clock.ts';
-import { nodeDisk } from '../../src/host/node-disk.ts';
+import { nodeDisk } from '../../src/host/files/node-disk.ts';
 import { systemRandom } from '../../src/host/random.ts';
 import { systemTimers } from '../../src/host/timers.ts';
 import { type Certificate, certificateOf } from '../../src/host/tls/certificate.ts';
@@ -27,9 +27,9 @@ import {
 import { durabilityWarnings } from '../../src/substrate/nats/durability-warnings.ts';
 import { ServerTrust } from '../../src/substrate/nats/server-trust.ts';
 import { openS3Objects } from '../../src/substrate/objects/api.ts';
-import { type Authority, newAuthority } from '../support/certificates.ts';
-import { type CommonParts, startCommonParts } from '../support/cluster.ts';
-import type { Tessera } from '../support/tessera.ts';
+import { type Authority, newAuthority } from '../support/servers/certificates.ts';
+import { type CommonParts, startCommonParts } from '../support/servers/cluster.ts';
+import type { Tessera } from '../support/servers/tessera.ts';
 
 const LOGIN = { user: 'tessera', pass: 'correct horse' };
 const USERS = `authorization { user: ${LOGIN.user}, password: "${LOGIN.pass}" }`;

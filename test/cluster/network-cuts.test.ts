@@ -11,10 +11,10 @@ import {
   WriteRecordsCommand,
 } from '@aws-sdk/client-timestream-write';
 import { afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
-import { point } from '../support/clocked-server.ts';
-import { CLUSTER_ZONES } from '../support/cluster.ts';
-import type { Zone } from '../support/nats-servers.ts';
-import type { Tessera } from '../support/tessera.ts';
+import { point } from '../support/servers/clocked-server.ts';
+import { CLUSTER_ZONES } from '../support/servers/cluster.ts';
+import type { Zone } from '../support/servers/nats-servers.ts';
+import type { Tessera } from '../support/servers/tessera.ts';
 import { CUTS } from './cuts.ts';
 import { cluster, network, shareCluster } from './shared-cluster.ts';
 import { rowsOf, Traffic } from './traffic.ts';

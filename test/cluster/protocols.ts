@@ -1,8 +1,8 @@
 /** Sends the same points in each protocol that a member accepts. */
 import { WriteRecordsCommand } from '@aws-sdk/client-timestream-write';
-import { compressed, requestOf } from '../support/messages.ts';
-import { attributesOf, exportOf, gauge } from '../support/otlp.ts';
-import type { Tessera } from '../support/tessera.ts';
+import { compressed, requestOf } from '../support/clients/messages.ts';
+import { attributesOf, exportOf, gauge } from '../support/clients/otlp.ts';
+import type { Tessera } from '../support/servers/tessera.ts';
 
 interface Point {
   readonly writer: string;

@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { CreateDatabaseCommand, CreateTableCommand } from '@aws-sdk/client-timestream-write';
 import { expect, onTestFinished, test } from 'vitest';
 import { matrixOf, promqlClient } from '../promql/client.ts';
-import { startCommonParts } from '../support/cluster.ts';
-import { metricOf } from '../support/metric-of.ts';
-import { rowsOf } from '../support/rows.ts';
-import { runCommand, startTessera, type Tessera } from '../support/tessera.ts';
+import { startCommonParts } from '../support/servers/cluster.ts';
+import { metricOf } from '../support/servers/metric-of.ts';
+import { runCommand, startTessera, type Tessera } from '../support/servers/tessera.ts';
+import { rowsOf } from '../support/sql/rows.ts';
 import { Traffic } from './traffic.ts';
 
 const SOON = { timeout: 60_000, interval: 250 };

@@ -7,17 +7,17 @@
  * Each topic uses its own databases, and leaves three healthy members behind.
  */
 import { afterAll, beforeAll } from 'vitest';
+import { Network } from '../support/faults/network.ts';
 import {
   CLUSTER_ZONES,
   type Cluster,
   type ClusterOptions,
   startCluster,
-} from '../support/cluster.ts';
-import { Network } from '../support/network.ts';
+} from '../support/servers/cluster.ts';
 import {
   type NotificationReceiver,
   startNotificationReceiver,
-} from '../support/notification-receiver.ts';
+} from '../support/servers/notification-receiver.ts';
 
 export let cluster: Cluster;
 /** Gets the notifications of all members. */

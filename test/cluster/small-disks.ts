@@ -11,13 +11,13 @@ import {
 } from '@aws-sdk/client-timestream-write';
 import { expect, onTestFinished, vi } from 'vitest';
 import { isMet } from '../harness/needs.ts';
-import { CLUSTER_ZONES, type Cluster, startCluster } from '../support/cluster.ts';
-import { natsCheck } from '../support/nats-check.ts';
-import type { Zone } from '../support/nats-servers.ts';
-import { Network } from '../support/network.ts';
-import { PowerDisk } from '../support/power-disk.ts';
-import type { S3Account } from '../support/s3-server.ts';
+import { Network } from '../support/faults/network.ts';
+import { PowerDisk } from '../support/faults/power-disk.ts';
 import { seededRandom } from '../support/seeded-random.ts';
+import { CLUSTER_ZONES, type Cluster, startCluster } from '../support/servers/cluster.ts';
+import { natsCheck } from '../support/servers/nats-check.ts';
+import type { Zone } from '../support/servers/nats-servers.ts';
+import type { S3Account } from '../support/servers/s3-server.ts';
 import { testSeed } from '../support/test-seed.ts';
 import { rowsOf } from './traffic.ts';
 

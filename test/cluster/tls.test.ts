@@ -12,9 +12,9 @@ import {
   WriteRecordsCommand,
 } from '@aws-sdk/client-timestream-write';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { newAuthority } from '../support/certificates.ts';
-import { CLUSTER_ZONES, type Cluster, startCluster } from '../support/cluster.ts';
-import type { Tessera } from '../support/tessera.ts';
+import { newAuthority } from '../support/servers/certificates.ts';
+import { CLUSTER_ZONES, type Cluster, startCluster } from '../support/servers/cluster.ts';
+import type { Tessera } from '../support/servers/tessera.ts';
 
 const DatabaseName = 'iot';
 

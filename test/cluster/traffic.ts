@@ -12,7 +12,7 @@ import {
 import { onTestFinished } from 'vitest';
 import { READ_BARRIER_MS_MAX } from '../../src/base/limits/cluster.ts';
 import { scaled } from '../harness/scale.ts';
-import type { Tessera } from '../support/tessera.ts';
+import type { Tessera } from '../support/servers/tessera.ts';
 import { PROTOCOLS, type Protocol } from './protocols.ts';
 
 const RECORDS = 10;

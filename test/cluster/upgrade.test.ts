@@ -7,12 +7,12 @@ import { readFileSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
 import { needs } from '../harness/needs.ts';
 import { scaled } from '../harness/scale.ts';
-import { clockedServerOf, createDatabase, retention } from '../support/clocked-server.ts';
-import { CLUSTER_ZONES, startCommonParts } from '../support/cluster.ts';
-import type { Zone } from '../support/nats-servers.ts';
-import { PREVIOUS_RELEASE, previousProgram } from '../support/previous-release.ts';
-import { rowsOf } from '../support/rows.ts';
-import { PROGRAM, type Tessera } from '../support/tessera.ts';
+import { clockedServerOf, createDatabase, retention } from '../support/servers/clocked-server.ts';
+import { CLUSTER_ZONES, startCommonParts } from '../support/servers/cluster.ts';
+import type { Zone } from '../support/servers/nats-servers.ts';
+import { PREVIOUS_RELEASE, previousProgram } from '../support/servers/previous-release.ts';
+import { PROGRAM, type Tessera } from '../support/servers/tessera.ts';
+import { rowsOf } from '../support/sql/rows.ts';
 import { PROTOCOLS } from './protocols.ts';
 import { Traffic } from './traffic.ts';
 

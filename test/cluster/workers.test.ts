@@ -1,11 +1,11 @@
 /** Workers compact a member's objects, and run its large queries of every kind. */
 import { GetObjectCommand, paginateListObjectsV2, S3Client } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
-import { ColdMember, DAY_MS, tagsOf } from '../support/cold-member.ts';
-import { expectNoErrorsIn } from '../support/logged-errors.ts';
-import { metricOf } from '../support/metric-of.ts';
-import { newS3Account } from '../support/s3-server.ts';
-import type { Tessera } from '../support/tessera.ts';
+import { ColdMember, DAY_MS, tagsOf } from '../support/servers/cold-member.ts';
+import { expectNoErrorsIn } from '../support/servers/logged-errors.ts';
+import { metricOf } from '../support/servers/metric-of.ts';
+import { newS3Account } from '../support/servers/s3-server.ts';
+import type { Tessera } from '../support/servers/tessera.ts';
 
 const HISTORY = { devices: 100, readings: 600, stepMs: DAY_MS / 48 };
 const FLAGS = ['--tile-rows', '10000', '--fragment-values', '10000', '--object-cache-limit', '1'];

@@ -7,8 +7,8 @@ import {
 import { parquetWriteBuffer } from 'hyparquet-writer';
 import type { Locator } from 'playwright-core';
 import { describe, expect, test } from 'vitest';
-import { writeSql } from '../support/browser.ts';
-import { rowsOf } from '../support/rows.ts';
+import { writeSql } from '../support/clients/browser.ts';
+import { rowsOf } from '../support/sql/rows.ts';
 import { serveConsole } from './serve-console.ts';
 
 const MARKUP = '<img src=x onerror="document.title=1">\u202e "quoted"\nsecond line';

@@ -1,7 +1,7 @@
 /** Tests deleting the displayed rows in the console, and undoing it, in a real browser. */
 import { expect, test } from 'vitest';
-import { type ConsolePage, writeSql } from '../support/browser.ts';
-import { rowsOf } from '../support/rows.ts';
+import { type ConsolePage, writeSql } from '../support/clients/browser.ts';
+import { rowsOf } from '../support/sql/rows.ts';
 import { serveConsole } from './serve-console.ts';
 
 const MINUTE = 60_000;

@@ -1,6 +1,6 @@
 /** Tests exploring data without writing SQL: charts, their options, and the query builder. */
 import { expect, test } from 'vitest';
-import { type ConsolePage, writeSql } from '../support/browser.ts';
+import { type ConsolePage, writeSql } from '../support/clients/browser.ts';
 import { serveConsole } from './serve-console.ts';
 
 const nowMs = Date.now();

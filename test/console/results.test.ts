@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import readWorkbook from 'read-excel-file/universal';
 import { expect, test } from 'vitest';
-import { type ConsolePage, writeSql } from '../support/browser.ts';
+import { type ConsolePage, writeSql } from '../support/clients/browser.ts';
 import { serveConsole } from './serve-console.ts';
 
 const PUMPS = ['north', 'south', 'west'];

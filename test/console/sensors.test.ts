@@ -5,8 +5,8 @@
 import { CreateTableCommand, WriteRecordsCommand } from '@aws-sdk/client-timestream-write';
 import type { Locator } from 'playwright-core';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { type ConsolePage, writeSql } from '../support/browser.ts';
-import { rowsOf } from '../support/rows.ts';
+import { type ConsolePage, writeSql } from '../support/clients/browser.ts';
+import { rowsOf } from '../support/sql/rows.ts';
 import { serveConsole } from './serve-console.ts';
 
 const [MINUTE, HOUR] = [60_000, 3_600_000];

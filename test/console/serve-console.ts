@@ -12,8 +12,8 @@ import {
   type ConsolePage,
   openConsole,
   startBrowser,
-} from '../support/browser.ts';
-import { startTessera, type Tessera } from '../support/tessera.ts';
+} from '../support/clients/browser.ts';
+import { startTessera, type Tessera } from '../support/servers/tessera.ts';
 
 export interface ServedConsole {
   server(): Tessera;

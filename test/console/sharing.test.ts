@@ -6,8 +6,8 @@ import {
 } from '@aws-sdk/client-timestream-query';
 import { WriteRecordsCommand } from '@aws-sdk/client-timestream-write';
 import { expect, test } from 'vitest';
-import { type ConsolePage, writeSql } from '../support/browser.ts';
-import { signedHeaders } from '../support/sign.ts';
+import { type ConsolePage, writeSql } from '../support/clients/browser.ts';
+import { signedHeaders } from '../support/clients/sign.ts';
 import { serveConsole } from './serve-console.ts';
 
 const nowMs = Date.now();

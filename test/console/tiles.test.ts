@@ -1,7 +1,7 @@
 /** Tests the tile map of a re-tiled table in a real browser. */
 import { expect, test } from 'vitest';
-import { clockedServerOf, createDatabase, point } from '../support/clocked-server.ts';
-import { FLEET_TILE_ROWS, hostOf, retile, writeFleet } from '../support/retiled-table.ts';
+import { clockedServerOf, createDatabase, point } from '../support/servers/clocked-server.ts';
+import { FLEET_TILE_ROWS, hostOf, retile, writeFleet } from '../support/workloads/retiled-table.ts';
 import { serveConsole } from './serve-console.ts';
 
 const FLAGS = ['--in-memory', '--clock', 'manual', '--tile-rows', `${FLEET_TILE_ROWS}`];

@@ -1,7 +1,7 @@
 /** Follows the tutorial in the console: its files are dropped, and its statements are typed. */
 import { expect, test } from 'vitest';
-import { writeSql } from '../support/browser.ts';
-import { codeBlocks } from '../support/guide-blocks.ts';
+import { writeSql } from '../support/clients/browser.ts';
+import { codeBlocks } from '../support/clients/guide-blocks.ts';
 import { serveConsole } from './serve-console.ts';
 
 const Dimensions = [{ Name: 'pump', Value: 'north' }];

@@ -1,7 +1,7 @@
 /** Tests creating a materialized view from a query, and how the console shows views. */
 import { expect, test } from 'vitest';
-import { writeSql } from '../support/browser.ts';
-import { rowsOf } from '../support/rows.ts';
+import { writeSql } from '../support/clients/browser.ts';
+import { rowsOf } from '../support/sql/rows.ts';
 import { serveConsole } from './serve-console.ts';
 
 const nowMs = Date.now();

@@ -1,8 +1,8 @@
 /** Tests the welcome page of an empty server, and the paths from there to a chart. */
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { openConsole, startBrowser } from '../support/browser.ts';
-import { startTessera, type Tessera } from '../support/tessera.ts';
+import { openConsole, startBrowser } from '../support/clients/browser.ts';
+import { startTessera, type Tessera } from '../support/servers/tessera.ts';
 
 let server: Tessera;
 let browser: Browser;

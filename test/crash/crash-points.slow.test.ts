@@ -15,15 +15,15 @@ import { afterAll, expect, test } from 'vitest';
 import { CRASH_POINTS, type CrashPoint } from '../../src/maintenance/api.ts';
 import { testSetting } from '../harness/environment.ts';
 import { scaled } from '../harness/scale.ts';
+import { seededRandom } from '../support/seeded-random.ts';
 import {
   type ClockedServer,
   clockedServerOf,
   createDatabase,
   retention,
-} from '../support/clocked-server.ts';
-import { expectNoErrorsIn } from '../support/logged-errors.ts';
-import { seededRandom } from '../support/seeded-random.ts';
-import { makeDataDir, startTessera } from '../support/tessera.ts';
+} from '../support/servers/clocked-server.ts';
+import { expectNoErrorsIn } from '../support/servers/logged-errors.ts';
+import { makeDataDir, startTessera } from '../support/servers/tessera.ts';
 import { testSeed } from '../support/test-seed.ts';
 import { Ledger } from './ledger.ts';
 import { scenarioOf } from './scenarios.ts';

@@ -5,7 +5,7 @@
  * before its own. A request without a response leaves both the previous value and its own.
  */
 import type { _Record as Record } from '@aws-sdk/client-timestream-write';
-import { type ClockedServer, point } from '../support/clocked-server.ts';
+import { type ClockedServer, point } from '../support/servers/clocked-server.ts';
 
 const MINUTE = 60_000;
 /** Requests are small, so that many are in flight at any time. */

@@ -2,7 +2,7 @@
 import { QueryCommand } from '@aws-sdk/client-timestream-query';
 import { expect, onTestFinished, test } from 'vitest';
 import { matrixOf, promqlClient } from '../promql/client.ts';
-import { startTessera } from '../support/tessera.ts';
+import { startTessera } from '../support/servers/tessera.ts';
 
 const COMPATIBLE = ['--compatible-with', '0.5.0'];
 

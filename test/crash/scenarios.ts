@@ -5,7 +5,7 @@
  */
 import { assertDefined } from '../../src/base/assert.ts';
 import type { CrashPoint } from '../../src/maintenance/api.ts';
-import type { ClockedServer } from '../support/clocked-server.ts';
+import type { ClockedServer } from '../support/servers/clocked-server.ts';
 import type { Ledger } from './ledger.ts';
 
 export interface Scenario {

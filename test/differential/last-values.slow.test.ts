@@ -6,7 +6,7 @@ import { basename } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
 import { ObjectReader } from '../../src/magnetic/api.ts';
 import { TileIndex } from '../../src/tiles/api.ts';
-import { writeLines } from '../support/line-reader.ts';
+import { writeLines } from '../support/components/line-reader.ts';
 import { Database, EXECUTORS } from './database.ts';
 
 const DAY_SECONDS = 86_400;

@@ -15,7 +15,7 @@ import {
 import { type Tile, UNSPLIT } from '../../src/tiles/api.ts';
 import type { Random } from '../fuzz/random.ts';
 import { scaled } from '../harness/scale.ts';
-import { ACCOUNT } from '../support/new-catalog.ts';
+import { ACCOUNT } from '../support/components/new-catalog.ts';
 import type { Database } from './database.ts';
 import {
   type Dataset,

@@ -13,8 +13,8 @@
  */
 import { readFileSync } from 'node:fs';
 import { setTimeout } from 'node:timers/promises';
-import { signedHeaders } from '../support/sign.ts';
-import type { Tessera } from '../support/tessera.ts';
+import { signedHeaders } from '../support/clients/sign.ts';
+import type { Tessera } from '../support/servers/tessera.ts';
 import { Expressions } from './expressions.ts';
 import { mutate, tokensOf } from './mutate.ts';
 import { type Answer, complaintAbout } from './oracle.ts';

@@ -5,7 +5,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { testSetting } from '../harness/environment.ts';
 import { loadTable } from '../sql/golden-load.ts';
-import { startTessera, type Tessera } from '../support/tessera.ts';
+import { startTessera, type Tessera } from '../support/servers/tessera.ts';
 import { testSeed } from '../support/test-seed.ts';
 import { runCampaign } from './campaign.ts';
 import { readCorpus } from './corpus.ts';

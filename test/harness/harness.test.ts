@@ -6,7 +6,7 @@ import { Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { describe, expect, test, vi } from 'vitest';
-import { installed } from '../support/installed-tools.ts';
+import { installed } from '../support/clients/installed-tools.ts';
 import { GUARD, MINIMAL_ENVIRONMENT, scrub } from './environment.ts';
 
 describe('the loopback guard', () => {

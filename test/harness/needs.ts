@@ -4,10 +4,10 @@
  */
 import { spawnSync } from 'node:child_process';
 import { zstdEncoder } from '../../src/codecs/parquet/api.ts';
-import { canPostSockets } from '../../src/host/thread-messages.ts';
-import { newMemoryGroup } from '../support/memory-group.ts';
-import { hasNewNats } from '../support/new-nats.ts';
-import { hasReleasedCommit } from '../support/previous-release.ts';
+import { canPostSockets } from '../../src/host/threads/thread-messages.ts';
+import { newMemoryGroup } from '../support/servers/memory-group.ts';
+import { hasNewNats } from '../support/servers/new-nats.ts';
+import { hasReleasedCommit } from '../support/servers/previous-release.ts';
 
 const runs = (program: string, ...args: readonly string[]) => spawnSync(program, args).status === 0;
 

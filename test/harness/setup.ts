@@ -1,7 +1,7 @@
 /** Vitest runs this before each test file. */
 import { createRequire } from 'node:module';
 import { beforeAll } from 'vitest';
-import { saveCompileCache } from '../../src/host/compiler.ts';
+import { saveCompileCache } from '../../src/host/process/compiler.ts';
 import { GUARD, scrub } from './environment.ts';
 
 scrub(process.env);

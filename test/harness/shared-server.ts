@@ -6,8 +6,8 @@
 import { writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import type { TestProject } from 'vitest/node';
-import { occupyMainThread } from '../support/occupy-main-thread.ts';
-import { makeDataDir, startTessera } from '../support/tessera.ts';
+import { occupyMainThread } from '../support/servers/occupy-main-thread.ts';
+import { makeDataDir, startTessera } from '../support/servers/tessera.ts';
 
 declare module 'vitest' {
   interface ProvidedContext {

@@ -12,8 +12,8 @@ import {
 } from '@aws-sdk/client-timestream-write';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { needs } from '../harness/needs.ts';
-import { rowsOf } from '../support/rows.ts';
-import { makeDataDir, startTessera, type Tessera } from '../support/tessera.ts';
+import { makeDataDir, startTessera, type Tessera } from '../support/servers/tessera.ts';
+import { rowsOf } from '../support/sql/rows.ts';
 
 const SIZE_MB = 100;
 

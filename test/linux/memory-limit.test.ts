@@ -1,10 +1,10 @@
 /** Tests a server in a container that is smaller than its host. */
 import { expect, onTestFinished, test } from 'vitest';
 import { needs } from '../harness/needs.ts';
-import { newMemoryGroup } from '../support/memory-group.ts';
-import { rowsOf } from '../support/rows.ts';
-import { makeDataDir, startTessera } from '../support/tessera.ts';
-import { writeRows } from '../support/wide-lines.ts';
+import { newMemoryGroup } from '../support/servers/memory-group.ts';
+import { makeDataDir, startTessera } from '../support/servers/tessera.ts';
+import { rowsOf } from '../support/sql/rows.ts';
+import { writeRows } from '../support/workloads/wide-lines.ts';
 
 const MB = 2 ** 20;
 /** They take about 30 MB of a memory store. */

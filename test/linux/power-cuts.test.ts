@@ -2,8 +2,8 @@
  * Tests that acknowledged rows survive a power cut, which loses all data that was written but not
  * synced. The cut hits a single server, or all zones of a cluster at once.
  *
- * Each disk is a file system in its own file (test/support/power-disk.ts). TESSERA_POWER_CUTS sets
- * the number of cuts.
+ * Each disk is a file system in its own file (test/support/faults/power-disk.ts).
+ * TESSERA_POWER_CUTS sets the number of cuts.
  */
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -15,10 +15,10 @@ import { JetStreamLogs } from '../../src/substrate/wal/api.ts';
 import { Traffic } from '../cluster/traffic.ts';
 import { testSetting } from '../harness/environment.ts';
 import { needs } from '../harness/needs.ts';
-import { LogTraffic } from '../support/log-traffic.ts';
-import { type NatsServers, startNatsServers, ZONES } from '../support/nats-servers.ts';
-import { PowerDisk } from '../support/power-disk.ts';
-import { startTessera, type Tessera } from '../support/tessera.ts';
+import { PowerDisk } from '../support/faults/power-disk.ts';
+import { type NatsServers, startNatsServers, ZONES } from '../support/servers/nats-servers.ts';
+import { startTessera, type Tessera } from '../support/servers/tessera.ts';
+import { LogTraffic } from '../support/workloads/log-traffic.ts';
 
 const CUTS = Number(testSetting('TESSERA_POWER_CUTS') ?? 1);
 const WRITING_MS = 700;

@@ -10,9 +10,9 @@ import {
   clockedServerOf,
   createDatabase,
   point,
-} from '../support/clocked-server.ts';
-import { rowsOf } from '../support/rows.ts';
-import { clientsOf, makeDataDir, runCommand, startTessera } from '../support/tessera.ts';
+} from '../support/servers/clocked-server.ts';
+import { clientsOf, makeDataDir, runCommand, startTessera } from '../support/servers/tessera.ts';
+import { rowsOf } from '../support/sql/rows.ts';
 
 const PASSPHRASE = 'sixteen characters or more';
 

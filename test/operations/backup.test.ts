@@ -10,15 +10,15 @@ import { DeleteTableCommand } from '@aws-sdk/client-timestream-write';
 import { afterEach, expect, test } from 'vitest';
 import { testSetting } from '../harness/environment.ts';
 import { scaled } from '../harness/scale.ts';
+import { seededRandom } from '../support/seeded-random.ts';
 import {
   type ClockedServer,
   clockedServerOf,
   point,
   retention,
   startClockedServer,
-} from '../support/clocked-server.ts';
-import { seededRandom } from '../support/seeded-random.ts';
-import { makeDataDir, runCommand, startTessera } from '../support/tessera.ts';
+} from '../support/servers/clocked-server.ts';
+import { makeDataDir, runCommand, startTessera } from '../support/servers/tessera.ts';
 import { testSeed } from '../support/test-seed.ts';
 
 const STEPS = Number(testSetting('TESSERA_BACKUP_STEPS') ?? scaled(40, 12));

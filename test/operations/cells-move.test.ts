@@ -19,10 +19,10 @@ import {
   QueryCommand,
 } from '@aws-sdk/client-timestream-query';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
-import { type Account, accountsOf, cellsOf, changeCells } from '../support/cells.ts';
-import { writeDuring } from '../support/moving-writers.ts';
-import { rowsOf } from '../support/rows.ts';
-import { clientsOf, runCommand, startTessera, type Tessera } from '../support/tessera.ts';
+import { type Account, accountsOf, cellsOf, changeCells } from '../support/servers/cells.ts';
+import { clientsOf, runCommand, startTessera, type Tessera } from '../support/servers/tessera.ts';
+import { rowsOf } from '../support/sql/rows.ts';
+import { writeDuring } from '../support/workloads/moving-writers.ts';
 
 const WAIT = { timeout: 30_000, interval: 200 };
 const SCHEDULE = {

@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { afterEach, describe, expect, test } from 'vitest';
 import { systemClock } from '../../src/host/clock.ts';
-import { lockDirectory } from '../../src/host/directory-lock.ts';
-import { nodeDisk } from '../../src/host/node-disk.ts';
+import { lockDirectory } from '../../src/host/files/directory-lock.ts';
+import { nodeDisk } from '../../src/host/files/node-disk.ts';
 import { systemRandom } from '../../src/host/random.ts';
 import { systemTimers } from '../../src/host/timers.ts';
 import {
@@ -17,8 +17,8 @@ import {
   createDatabase,
   point,
   retention,
-} from '../support/clocked-server.ts';
-import { startTessera, type Tessera } from '../support/tessera.ts';
+} from '../support/servers/clocked-server.ts';
+import { startTessera, type Tessera } from '../support/servers/tessera.ts';
 
 const MINUTE = 60_000;
 const DAY = 24 * 60 * MINUTE;

@@ -13,7 +13,7 @@ import { setTimeout } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { freePorts } from '../../src/cli/processes/free-ports.ts';
 import { MINIMAL_ENVIRONMENT } from '../harness/environment.ts';
-import { newAuthority } from '../support/certificates.ts';
+import { newAuthority } from '../support/servers/certificates.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..');
 const PROGRAM = join(ROOT, 'bin', 'tessera.cjs');

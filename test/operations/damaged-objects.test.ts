@@ -10,9 +10,9 @@ import {
   point,
   retention,
   startClockedServer,
-} from '../support/clocked-server.ts';
-import { runCommand } from '../support/tessera.ts';
-import { tracesInFolder } from '../support/traces.ts';
+} from '../support/servers/clocked-server.ts';
+import { runCommand } from '../support/servers/tessera.ts';
+import { tracesInFolder } from '../support/servers/traces.ts';
 
 const HOUR = 3_600_000;
 const ROWS = 300;

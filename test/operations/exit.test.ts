@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { QueryCommand } from '@aws-sdk/client-timestream-query';
 import { afterEach, expect, test } from 'vitest';
-import { makeDataDir, startTessera, type Tessera } from '../support/tessera.ts';
+import { makeDataDir, startTessera, type Tessera } from '../support/servers/tessera.ts';
 
 let server: Tessera | undefined;
 afterEach(async () => {

@@ -12,8 +12,8 @@ import {
   WriteRecordsCommand,
 } from '@aws-sdk/client-timestream-write';
 import { afterAll, afterEach, describe, expect, test } from 'vitest';
-import { point, retention, startClockedServer } from '../support/clocked-server.ts';
-import { makeDataDir, runCommand, startTessera, type Tessera } from '../support/tessera.ts';
+import { point, retention, startClockedServer } from '../support/servers/clocked-server.ts';
+import { makeDataDir, runCommand, startTessera, type Tessera } from '../support/servers/tessera.ts';
 
 type Line = Readonly<Record<string, unknown>> & { readonly kind: string };
 

@@ -7,8 +7,13 @@ import { cp, mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { createDatabase, point, retention, startClockedServer } from '../support/clocked-server.ts';
-import { runCommand } from '../support/tessera.ts';
+import {
+  createDatabase,
+  point,
+  retention,
+  startClockedServer,
+} from '../support/servers/clocked-server.ts';
+import { runCommand } from '../support/servers/tessera.ts';
 
 let home: string;
 

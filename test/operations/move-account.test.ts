@@ -15,10 +15,10 @@ import {
 } from '@aws-sdk/client-timestream-write';
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
 import type { CellsJson } from '../../src/cells/cells-file.ts';
-import { type Account, changeCells } from '../support/cells.ts';
-import { discoveringClient, expireAddresses } from '../support/discovering-client.ts';
-import { rowsOf } from '../support/rows.ts';
-import { makeDataDir, runCommand, startTessera, type Tessera } from '../support/tessera.ts';
+import { discoveringClient, expireAddresses } from '../support/clients/discovering-client.ts';
+import { type Account, changeCells } from '../support/servers/cells.ts';
+import { makeDataDir, runCommand, startTessera, type Tessera } from '../support/servers/tessera.ts';
+import { rowsOf } from '../support/sql/rows.ts';
 
 const WAIT = { timeout: 30_000, interval: 100 };
 const account = (id: string, cell: string): Account => ({

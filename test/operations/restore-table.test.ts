@@ -22,14 +22,14 @@ import { callOperation } from '../../src/cli/call-operation.ts';
 import type { Random } from '../../src/host/random.ts';
 import { testSetting } from '../harness/environment.ts';
 import { scaled } from '../harness/scale.ts';
+import { seededRandom } from '../support/seeded-random.ts';
 import {
   type ClockedServer,
   point,
   retention,
   startClockedServer,
-} from '../support/clocked-server.ts';
-import { seededRandom } from '../support/seeded-random.ts';
-import { makeDataDir, runCommand } from '../support/tessera.ts';
+} from '../support/servers/clocked-server.ts';
+import { makeDataDir, runCommand } from '../support/servers/tessera.ts';
 import { testSeed } from '../support/test-seed.ts';
 
 const TABLES = Number(testSetting('TESSERA_BACKUP_TABLES') ?? 1);

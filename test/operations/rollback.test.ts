@@ -5,22 +5,32 @@ import { needs } from '../harness/needs.ts';
 import { Context } from '../statement-model/context.ts';
 import { continueOn, runSteps } from '../statement-model/generator.ts';
 import { Server } from '../statement-model/server.ts';
-import { clockedServerOf, createDatabase, point, retention } from '../support/clocked-server.ts';
+import {
+  clockedServerOf,
+  createDatabase,
+  point,
+  retention,
+} from '../support/servers/clocked-server.ts';
 import {
   PREVIOUS_RELEASE,
   previousProgram,
   RELEASE_BEFORE_ARRIVAL,
   RELEASE_BEFORE_RETILING,
-} from '../support/previous-release.ts';
-import { FLEET_ROWS, loadFleet, objectsOfAHost, sumOfFleet } from '../support/small-fleet.ts';
+} from '../support/servers/previous-release.ts';
 import {
   makeDataDir,
   PROGRAM,
   runCommand,
   startTessera,
   type Tessera,
-} from '../support/tessera.ts';
+} from '../support/servers/tessera.ts';
 import { testSeed } from '../support/test-seed.ts';
+import {
+  FLEET_ROWS,
+  loadFleet,
+  objectsOfAHost,
+  sumOfFleet,
+} from '../support/workloads/small-fleet.ts';
 
 const FLAGS = ['--clock', 'manual', '--tile-rows', '1000', '--resident-tiles', '0'];
 const REFUSAL = /this program knows/;

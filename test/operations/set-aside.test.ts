@@ -12,7 +12,7 @@ import {
   point,
   retention,
   startClockedServer,
-} from '../support/clocked-server.ts';
+} from '../support/servers/clocked-server.ts';
 
 const ROWS = 50;
 const COUNT = 'SELECT count(*) FROM labs.kept';

@@ -10,7 +10,7 @@ import { parquetReadObjects } from 'hyparquet';
 import { compressors } from 'hyparquet-compressors';
 import readWorkbook from 'read-excel-file/universal';
 import { expect, test } from 'vitest';
-import { sharedTessera } from '../support/shared-tessera.ts';
+import { sharedTessera } from '../support/servers/shared-tessera.ts';
 
 const server = sharedTessera();
 

@@ -14,9 +14,9 @@ import {
   type _Record as WrittenRecord,
 } from '@aws-sdk/client-timestream-write';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { rowsOf } from '../support/rows.ts';
 import { seededRandom } from '../support/seeded-random.ts';
-import { runCommand, startTessera, type Tessera } from '../support/tessera.ts';
+import { runCommand, startTessera, type Tessera } from '../support/servers/tessera.ts';
+import { rowsOf } from '../support/sql/rows.ts';
 import { testSeed } from '../support/test-seed.ts';
 
 const DATABASE = 'plant';

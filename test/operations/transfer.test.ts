@@ -19,8 +19,8 @@ import {
   WriteRecordsCommand,
 } from '@aws-sdk/client-timestream-write';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { rowsOf, type Value } from '../support/rows.ts';
-import { runCommand, startTessera, type Tessera } from '../support/tessera.ts';
+import { runCommand, startTessera, type Tessera } from '../support/servers/tessera.ts';
+import { rowsOf, type Value } from '../support/sql/rows.ts';
 
 const HOUR_MS = 3_600_000;
 const PROGRAM = join(process.cwd(), 'bin', 'tessera.cjs');

@@ -11,8 +11,8 @@ import {
   DescribeBatchLoadTaskCommand,
 } from '@aws-sdk/client-timestream-write';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { type ClockedServer, startClockedServer } from '../support/clocked-server.ts';
-import { PROGRAM, runCommand } from '../support/tessera.ts';
+import { type ClockedServer, startClockedServer } from '../support/servers/clocked-server.ts';
+import { PROGRAM, runCommand } from '../support/servers/tessera.ts';
 
 const DAY_MS = 86_400_000;
 

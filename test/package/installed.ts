@@ -16,8 +16,8 @@ import {
 } from '@aws-sdk/client-timestream-write';
 import { expect, onTestFinished } from 'vitest';
 import { NPM_ONLINE } from '../harness/environment.ts';
-import { codeBlockWith } from '../support/guide-blocks.ts';
-import { startTessera } from '../support/tessera.ts';
+import { codeBlockWith } from '../support/clients/guide-blocks.ts';
+import { startTessera } from '../support/servers/tessera.ts';
 
 const run = promisify(execFile);
 /** Installing from the repository also installs the build dependencies. */

@@ -7,7 +7,7 @@ import { describe, expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { environmentName, OPTIONS } from '../../src/host/config/options.ts';
 import { needs } from '../harness/needs.ts';
-import { installed, QUICK_GO_BUILD, runInstaller } from '../support/installed-tools.ts';
+import { installed, QUICK_GO_BUILD, runInstaller } from '../support/clients/installed-tools.ts';
 
 const KUSTOMIZE = 'sigs.k8s.io/kustomize/kustomize/v5@v5.8.2';
 

@@ -9,7 +9,7 @@ import { cp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { npmPackages } from '../support/installed-tools.ts';
+import { npmPackages } from '../support/clients/installed-tools.ts';
 import {
   expectAction,
   expectMainJob,

@@ -1,6 +1,11 @@
 /** A client of remote write, remote read and Prometheus's HTTP API, and the comparison of its results. */
 import { decompressSnappy } from '../../src/api/prometheus/snappy.ts';
-import { compressed, readRequestOf, requestOf, type SentSeries } from '../support/messages.ts';
+import {
+  compressed,
+  readRequestOf,
+  requestOf,
+  type SentSeries,
+} from '../support/clients/messages.ts';
 
 type Point = readonly [seconds: number, value: string];
 

@@ -4,7 +4,7 @@
  * Runs scripts such as those in Prometheus's `promql/promqltest/testdata`, and prints the counts of
  * each file as a table. It needs a built checkout, and a Node.js that runs TypeScript.
  */
-import { startClockedServer } from '../support/clocked-server.ts';
+import { startClockedServer } from '../support/servers/clocked-server.ts';
 import { type Outcome, runScripts } from './run-scripts.ts';
 
 const VERDICTS = ['passed', 'failed', 'native', 'experimental'];

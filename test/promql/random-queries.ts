@@ -4,7 +4,7 @@
  * Two engines may differ in the last digits of a logarithm or a variance. Such functions therefore
  * occur only at the top, where no comparison or rounding can magnify the difference.
  */
-import type { SentSeries } from '../support/messages.ts';
+import type { SentSeries } from '../support/clients/messages.ts';
 import type { Query } from './client.ts';
 
 const SPAN_SECONDS = 1800;

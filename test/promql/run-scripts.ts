@@ -3,7 +3,7 @@ import assert from 'node:assert';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { queryRequest, valueTest } from '../../src/promql/api.ts';
-import type { ClockedServer } from '../support/clocked-server.ts';
+import type { ClockedServer } from '../support/servers/clocked-server.ts';
 import { type ApiResponse, differenceOf, matrixOf, nameOf, promqlClient } from './client.ts';
 import { type LoadedSeries, parseScript, type ScriptedQuery } from './script.ts';
 

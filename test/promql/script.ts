@@ -1,6 +1,6 @@
 /** Reads test scripts in the language of Prometheus's `promqltest`. */
 import { parseDuration, parseSelector } from '../../src/promql/api.ts';
-import type { SentSeries } from '../support/messages.ts';
+import type { SentSeries } from '../support/clients/messages.ts';
 import { numberOf, type Query, type ResultSeries } from './client.ts';
 
 export interface LoadedSeries extends SentSeries {

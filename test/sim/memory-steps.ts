@@ -7,7 +7,7 @@
  *   backfill   a seal of many rows succeeds only in smaller slices, and half of them are deleted
  */
 import { SCAN_ROWS_MAX } from '../../src/engine/api.ts';
-import { objectWeight } from '../../src/maintenance/object-size.ts';
+import { objectWeight } from '../../src/maintenance/policy/object-size.ts';
 import { generationsOf, type Tile } from '../../src/tiles/api.ts';
 import { INJECTED } from './in-place-sealer.ts';
 import { checkReleased } from './invariants.ts';

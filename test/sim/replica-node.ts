@@ -9,7 +9,7 @@ import type { GenerationId, LogIndex, ShardId } from '../../src/base/brand.ts';
 import type { Random } from '../../src/host/random.ts';
 import { createMemoryStore, type MemoryStore } from '../../src/memory/api.ts';
 import type { FollowedLogs, LogFollower } from '../../src/substrate/wal/api.ts';
-import { nextTurn, TABLE } from '../support/memory-model.ts';
+import { nextTurn, TABLE } from '../support/models/memory-model.ts';
 
 export type Change =
   | { readonly kind: 'opened' | 'frozen' | 'sealed'; readonly generation: GenerationId }

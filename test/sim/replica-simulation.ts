@@ -8,7 +8,7 @@ import { assert } from '../../src/base/assert.ts';
 import type { GenerationId, ShardId } from '../../src/base/brand.ts';
 import type { Random } from '../../src/host/random.ts';
 import { type MemoryStore, NotOwner, TileChanged } from '../../src/memory/api.ts';
-import { ContestedLogs } from '../support/contested-logs.ts';
+import { ContestedLogs } from '../support/faults/contested-logs.ts';
 import {
   ALL_TIME,
   batchOf,
@@ -18,7 +18,7 @@ import {
   readRows,
   rowText,
   seriesNamed,
-} from '../support/memory-model.ts';
+} from '../support/models/memory-model.ts';
 import { seededRandom } from '../support/seeded-random.ts';
 import { type ReplicaGround, ReplicaNode, SharedRecord } from './replica-node.ts';
 

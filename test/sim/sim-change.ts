@@ -2,8 +2,8 @@
 import { readRows } from '../../src/engine/api.ts';
 import type { Random } from '../../src/host/random.ts';
 import type { ResultRow, RowsChange } from '../../src/query/execute/api.ts';
-import { OWNER } from '../support/new-catalog.ts';
-import { prepareAtOnce } from '../support/prepare-at-once.ts';
+import { OWNER } from '../support/components/new-catalog.ts';
+import { prepareAtOnce } from '../support/sql/prepare-at-once.ts';
 import { isPositive, randomCondition } from './sim-query.ts';
 import type { SimRecord } from './sim-record.ts';
 import type { TableModel } from './table-model.ts';

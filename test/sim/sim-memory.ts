@@ -5,7 +5,7 @@
 import { assert } from '../../src/base/assert.ts';
 import { MEMORY_CHECK_MS, MEMORY_RECLAIM_MS } from '../../src/base/limits/memory.ts';
 import { WRITE_DELAY_MS_MAX } from '../../src/base/limits/write.ts';
-import { MemoryBudget, type MemoryPressure } from '../../src/host/memory-budget.ts';
+import { MemoryBudget, type MemoryPressure } from '../../src/host/memory/memory-budget.ts';
 import { turn } from './sim-logs.ts';
 
 /** The memory store's limit, which a few hundred long rows reach. */

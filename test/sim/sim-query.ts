@@ -7,8 +7,8 @@ import { ThreadRun } from '../../src/query/execute/run/thread-run.ts';
 import { afterExchanges, exchangesOf } from '../../src/query/physical/physical-plan.ts';
 import { TileDictionaries } from '../../src/scan/api.ts';
 import { runFragment } from '../../src/scan/execute/execute.ts';
-import { OWNER } from '../support/new-catalog.ts';
-import { prepareAtOnce } from '../support/prepare-at-once.ts';
+import { OWNER } from '../support/components/new-catalog.ts';
+import { prepareAtOnce } from '../support/sql/prepare-at-once.ts';
 import { type ReadonlyRow, rowOf, rowText, type SimRecord, timeText } from './sim-record.ts';
 import type { Ground, World } from './world.ts';
 

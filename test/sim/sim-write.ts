@@ -1,6 +1,6 @@
 /** Sends the simulation's records as WriteRecords requests, and classifies the responses. */
 import { writeRecords } from '../../src/api/timestream/operations/write-records.ts';
-import { CONTEXT } from '../support/new-ingest.ts';
+import { CONTEXT } from '../support/components/new-ingest.ts';
 import { type SimRecord, wireRecord } from './sim-record.ts';
 import type { Rejection } from './table-model.ts';
 import type { World } from './world.ts';

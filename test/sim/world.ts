@@ -10,12 +10,12 @@ import type { Catalog } from '../../src/catalog/api.ts';
 import { catalogModel, createCatalog, storedObjects } from '../../src/catalog/api.ts';
 import { type Engine, openEngine } from '../../src/engine/api.ts';
 import { ManualClock } from '../../src/host/clock.ts';
-import type { Disk } from '../../src/host/disk.ts';
-import type { MemoryBudget } from '../../src/host/memory-budget.ts';
-import { createRegistry } from '../../src/host/metrics.ts';
-import { nodeDisk } from '../../src/host/node-disk.ts';
+import type { Disk } from '../../src/host/files/disk.ts';
+import { nodeDisk } from '../../src/host/files/node-disk.ts';
+import { newTemporaryDirectory, removeDirectory } from '../../src/host/files/scratch-directory.ts';
+import type { MemoryBudget } from '../../src/host/memory/memory-budget.ts';
+import { createRegistry } from '../../src/host/metrics/metrics.ts';
 import { type Random, systemRandom } from '../../src/host/random.ts';
-import { newTemporaryDirectory, removeDirectory } from '../../src/host/scratch-directory.ts';
 import { Ingest } from '../../src/ingest/api.ts';
 import {
   MagneticStore,
@@ -29,7 +29,7 @@ import {
   TileScheduler,
   type TileSettings,
 } from '../../src/maintenance/api.ts';
-import { TileWork } from '../../src/maintenance/tile-work.ts';
+import { TileWork } from '../../src/maintenance/scheduler/tile-work.ts';
 import {
   createMemoryStore,
   followCatalog,
@@ -44,8 +44,8 @@ import { addSlabConsumers } from '../../src/server/memory-budget.ts';
 import { guardOwnLog, openMetadata } from '../../src/substrate/metadata/api.ts';
 import { DirectoryObjects } from '../../src/substrate/objects/api.ts';
 import type { Log } from '../../src/substrate/wal/api.ts';
-import { InProcessWorkers } from '../support/in-process-workers.ts';
-import { START_MS } from '../support/new-catalog.ts';
+import { InProcessWorkers } from '../support/components/in-process-workers.ts';
+import { START_MS } from '../support/components/new-catalog.ts';
 import { seededRandom } from '../support/seeded-random.ts';
 import { InPlaceSealer } from './in-place-sealer.ts';
 import { MortalObjects } from './mortal-objects.ts';

@@ -9,7 +9,7 @@
 import { cpSync, existsSync, mkdirSync, rmSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { rekey } from '../../src/backup/api.ts';
-import { MACHINE } from '../../src/server/open-backup.ts';
+import { MACHINE } from '../../src/server/backup/open-backup.ts';
 import {
   HOUR,
   MINUTE,

@@ -7,8 +7,12 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parquetMetadata } from 'hyparquet';
 import { afterAll, expect, test } from 'vitest';
-import { type ClockedServer, retention, startClockedServer } from '../support/clocked-server.ts';
-import { runCommand } from '../support/tessera.ts';
+import {
+  type ClockedServer,
+  retention,
+  startClockedServer,
+} from '../support/servers/clocked-server.ts';
+import { runCommand } from '../support/servers/tessera.ts';
 
 const ROWS = 50_000;
 const traceOf = (row: number): string => createHash('sha256').update(`${row}`).digest('hex');

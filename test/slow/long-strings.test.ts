@@ -1,7 +1,7 @@
 /** Strings of the maximum length, of which one vector of rows would exceed the memory limit. */
 import { readFileSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
-import { startClockedServer } from '../support/clocked-server.ts';
+import { startClockedServer } from '../support/servers/clocked-server.ts';
 
 const MIB = 2 ** 20;
 const ROWS = 600;

@@ -1,8 +1,8 @@
 /** A data directory is opened with less memory than it was written with. */
 import { randomBytes } from 'node:crypto';
 import { expect, onTestFinished, test } from 'vitest';
-import { rowsOf } from '../support/rows.ts';
-import { makeDataDir, startTessera, type Tessera } from '../support/tessera.ts';
+import { makeDataDir, startTessera, type Tessera } from '../support/servers/tessera.ts';
+import { rowsOf } from '../support/sql/rows.ts';
 
 const ROWS = 60_000;
 const startMs = Date.now() - 3_600_000;

@@ -1,16 +1,16 @@
 /** Rows of extreme shapes are sealed, merged and compacted by an engine with 64 MB. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { sumOf } from '../../src/base/arithmetic.ts';
 import {
   ATTRIBUTES_PER_TABLE_MAX,
   LABELS_PER_TABLE_MAX,
   SEAL_PIECE_BYTES,
 } from '../../src/base/limits/write.ts';
+import { sumOf } from '../../src/base/numbers/arithmetic.ts';
 import { TableSchema } from '../../src/catalog/api.ts';
 import { type Engine, EngineError } from '../../src/engine/api.ts';
 import { ObjectReader } from '../../src/magnetic/api.ts';
-import { LAYOUT, type PlainRow, SCHEMA } from '../support/objects.ts';
-import { canonical, SealBench } from '../support/seal-bench.ts';
+import { LAYOUT, type PlainRow, SCHEMA } from '../support/components/objects.ts';
+import { canonical, SealBench } from '../support/components/seal-bench.ts';
 
 let bench: SealBench;
 beforeAll(async () => {

@@ -5,8 +5,8 @@ import {
   point,
   retention,
   startClockedServer,
-} from '../support/clocked-server.ts';
-import { expectNoErrorsIn } from '../support/logged-errors.ts';
+} from '../support/servers/clocked-server.ts';
+import { expectNoErrorsIn } from '../support/servers/logged-errors.ts';
 
 const HOSTS = 250;
 const READINGS = 44;

@@ -11,13 +11,19 @@ import type { _Record as Record } from '@aws-sdk/client-timestream-write';
 import avro from 'avsc';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import {
+  filesClient,
+  loadTable,
+  objectAt,
+  readFile,
+  rowCount,
+} from '../support/clients/iceberg-client.ts';
+import {
   type ClockedServer,
   clockedServerOf,
   createDatabase,
   retention,
-} from '../support/clocked-server.ts';
-import { filesClient, loadTable, objectAt, readFile, rowCount } from '../support/iceberg-client.ts';
-import { startTessera } from '../support/tessera.ts';
+} from '../support/servers/clocked-server.ts';
+import { startTessera } from '../support/servers/tessera.ts';
 
 const HOSTS = 100;
 const READINGS = 60;

@@ -30,12 +30,12 @@ import { Traffic } from '../cluster/traffic.ts';
 import { testSetting } from '../harness/environment.ts';
 import { needs } from '../harness/needs.ts';
 import { scaled } from '../harness/scale.ts';
-import { CLUSTER_ZONES } from '../support/cluster.ts';
-import type { Zone } from '../support/nats-servers.ts';
-import type { S3Server } from '../support/s3-server.ts';
-import { startS3Server } from '../support/s3-server.ts';
 import { seededRandom } from '../support/seeded-random.ts';
-import type { Tessera } from '../support/tessera.ts';
+import { CLUSTER_ZONES } from '../support/servers/cluster.ts';
+import type { Zone } from '../support/servers/nats-servers.ts';
+import type { S3Server } from '../support/servers/s3-server.ts';
+import { startS3Server } from '../support/servers/s3-server.ts';
+import type { Tessera } from '../support/servers/tessera.ts';
 import { testSeed } from '../support/test-seed.ts';
 
 const run = promisify(execFile);

@@ -6,7 +6,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, chai, describe, expect, test } from 'vitest';
 import { testSetting } from '../harness/environment.ts';
-import { sharedTessera } from '../support/shared-tessera.ts';
+import { sharedTessera } from '../support/servers/shared-tessera.ts';
 import { type Answers, answersOf, sameAnswer } from './golden-answer.ts';
 import { type Check, parseGoldenFile, replaceExpectations } from './golden-file.ts';
 import { loadTable } from './golden-load.ts';

@@ -1,6 +1,6 @@
 /** Runs the statement model against a server of its own. */
 import { rm } from 'node:fs/promises';
-import { makeDataDir } from '../support/tessera.ts';
+import { makeDataDir } from '../support/servers/tessera.ts';
 import { Context } from './context.ts';
 import { runSteps } from './generator.ts';
 import { Server } from './server.ts';

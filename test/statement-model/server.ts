@@ -4,7 +4,7 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { QueryCommand } from '@aws-sdk/client-timestream-query';
 import { parseStatement } from '../../src/query/parse/api.ts';
-import { type ClockedServer, startClockedServer } from '../support/clocked-server.ts';
+import { type ClockedServer, startClockedServer } from '../support/servers/clocked-server.ts';
 import type { Cells, Refusal, Row, Value } from './model.ts';
 
 /** Any other error is a failure of the server, even if the statement had to be refused. */

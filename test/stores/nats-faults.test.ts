@@ -16,8 +16,13 @@ import {
   StaleWriter,
 } from '../../src/substrate/wal/api.ts';
 import { StreamLane } from '../../src/substrate/wal/jetstream-stream.ts';
-import { LogTraffic } from '../support/log-traffic.ts';
-import { type NatsServers, startNatsServers, ZONES, type Zone } from '../support/nats-servers.ts';
+import {
+  type NatsServers,
+  startNatsServers,
+  ZONES,
+  type Zone,
+} from '../support/servers/nats-servers.ts';
+import { LogTraffic } from '../support/workloads/log-traffic.ts';
 
 const NAME = 'shard-0';
 const START = 0 as LogIndex;

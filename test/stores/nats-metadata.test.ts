@@ -12,11 +12,11 @@ import {
   openMetadata,
 } from '../../src/substrate/metadata/api.ts';
 import { InMemoryObjects } from '../../src/substrate/objects/api.ts';
-import { add, model, type Rec, type State } from '../support/counters.ts';
-import { FaultyDisk } from '../support/faulty-disk.ts';
-import { type NatsServers, startNatsServers, type Zone } from '../support/nats-servers.ts';
-import { Network } from '../support/network.ts';
-import { describeSharedMetadata } from '../support/shared-metadata.ts';
+import { add, model, type Rec, type State } from '../support/components/counters.ts';
+import { describeSharedMetadata } from '../support/contracts/shared-metadata.ts';
+import { FaultyDisk } from '../support/faults/faulty-disk.ts';
+import { Network } from '../support/faults/network.ts';
+import { type NatsServers, startNatsServers, type Zone } from '../support/servers/nats-servers.ts';
 
 /** After this time without the others, a server answers for a stream on its own. */
 const ALONE_MS = 12_000;

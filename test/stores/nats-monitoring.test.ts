@@ -6,7 +6,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { findNatsServer, spawnNats, waitForNats } from '../../src/cli/cluster/nats-server.ts';
 import { freePorts } from '../../src/cli/processes/free-ports.ts';
 import { fetchVarz } from '../../src/substrate/nats/monitoring.ts';
-import { makeDataDir } from '../support/tessera.ts';
+import { makeDataDir } from '../support/servers/tessera.ts';
 
 test('the settings of JetStream are known even if a server was polled before it had started', async () => {
   const directory = await makeDataDir();

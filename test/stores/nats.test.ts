@@ -11,16 +11,16 @@ import { durabilityWarnings } from '../../src/substrate/nats/durability-warnings
 import { fetchVarz } from '../../src/substrate/nats/monitoring.ts';
 import { type ServersState, watchNatsServers } from '../../src/substrate/nats/watch-servers.ts';
 import { JetStreamLogs } from '../../src/substrate/wal/api.ts';
-import { describeBus } from '../support/bus-contract.ts';
-import { describeLog } from '../support/log-contract.ts';
-import { describeFollower } from '../support/log-follower-contract.ts';
+import { describeBus } from '../support/contracts/bus-contract.ts';
+import { describeLog } from '../support/contracts/log-contract.ts';
+import { describeFollower } from '../support/contracts/log-follower-contract.ts';
 import {
   type NatsServers,
   startNatsServers,
   updateStream,
   ZONES,
   type Zone,
-} from '../support/nats-servers.ts';
+} from '../support/servers/nats-servers.ts';
 
 const text = (value: string) => new TextEncoder().encode(value);
 

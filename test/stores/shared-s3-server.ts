@@ -3,7 +3,7 @@
  * buckets.
  */
 import { afterAll, beforeAll } from 'vitest';
-import { type S3Server, startS3Server } from '../support/s3-server.ts';
+import { type S3Server, startS3Server } from '../support/servers/s3-server.ts';
 
 export let store: S3Server;
 /** Is there from the beginning. */

@@ -43,7 +43,7 @@ describe('the tables of the reference', () => {
   test('include every metrics.ts', () => {
     const found = readdirSync(join(ROOT, 'src'), { recursive: true })
       .map(String)
-      .filter((path) => path.endsWith('/metrics.ts') && path !== 'host/metrics.ts');
+      .filter((path) => path.endsWith('/metrics.ts') && path !== 'host/metrics/metrics.ts');
     const named = METRIC_MODULES.map(({ module }) => `${module}.ts`);
     expect(named.toSorted()).toEqual(found.toSorted());
   });

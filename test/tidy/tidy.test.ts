@@ -87,7 +87,7 @@ describe('access to the host system is confined', () => {
 });
 
 test('threads send messages only through post(), which knows what can be transferred', () => {
-  const others = sources.filter(({ path }) => path !== 'src/host/thread-messages.ts');
+  const others = sources.filter(({ path }) => path !== 'src/host/threads/thread-messages.ts');
   expect(linesMatching(others, /\bpostMessage\(/)).toEqual([]);
 });
 

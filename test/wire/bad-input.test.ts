@@ -7,10 +7,10 @@ import { gzipSync } from 'node:zlib';
 import { CreateDatabaseCommand, CreateTableCommand } from '@aws-sdk/client-timestream-write';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { REQUEST_BODY_BYTES_MAX } from '../../src/base/limits/requests.ts';
-import { expectNoErrorsIn } from '../support/logged-errors.ts';
-import { rowsOf } from '../support/rows.ts';
-import { signedHeaders } from '../support/sign.ts';
-import { startTessera, type Tessera } from '../support/tessera.ts';
+import { signedHeaders } from '../support/clients/sign.ts';
+import { expectNoErrorsIn } from '../support/servers/logged-errors.ts';
+import { startTessera, type Tessera } from '../support/servers/tessera.ts';
+import { rowsOf } from '../support/sql/rows.ts';
 
 let server: Tessera;
 

@@ -9,11 +9,11 @@ import {
   REQUEST_BODY_BYTES_MAX,
   UNAUTHENTICATED_BODY_BYTES_MAX,
 } from '../../src/base/limits/requests.ts';
-import { awsSigner } from '../support/aws-signer.ts';
-import { expectNoErrorsIn } from '../support/logged-errors.ts';
-import { type RawRequest, rawRequest } from '../support/raw-request.ts';
-import { signedHeaders } from '../support/sign.ts';
-import { startTessera, type Tessera } from '../support/tessera.ts';
+import { awsSigner } from '../support/clients/aws-signer.ts';
+import { type RawRequest, rawRequest } from '../support/clients/raw-request.ts';
+import { signedHeaders } from '../support/clients/sign.ts';
+import { expectNoErrorsIn } from '../support/servers/logged-errors.ts';
+import { startTessera, type Tessera } from '../support/servers/tessera.ts';
 
 const TARGET = 'Timestream_20181101.ListDatabases';
 const GZIP = { 'content-encoding': 'gzip' };

@@ -11,10 +11,10 @@ import {
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
 import { assertDefined } from '../../src/base/assert.ts';
 import { QUERIES_WAITING_MAX } from '../../src/base/limits/query.ts';
-import { type Account, accountsOf, changeCells, pidsOf } from '../support/cells.ts';
-import { discoveringClient, expireAddresses } from '../support/discovering-client.ts';
-import { signedHeaders } from '../support/sign.ts';
-import { runCommand, startTessera, type Tessera } from '../support/tessera.ts';
+import { discoveringClient, expireAddresses } from '../support/clients/discovering-client.ts';
+import { signedHeaders } from '../support/clients/sign.ts';
+import { type Account, accountsOf, changeCells, pidsOf } from '../support/servers/cells.ts';
+import { runCommand, startTessera, type Tessera } from '../support/servers/tessera.ts';
 
 const WAIT = { timeout: 30_000, interval: 100 };
 const OK = { status: 200 };

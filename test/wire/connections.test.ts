@@ -8,8 +8,8 @@ import { connect, type Socket } from 'node:net';
 import { CreateDatabaseCommand, ListDatabasesCommand } from '@aws-sdk/client-timestream-write';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { needs } from '../harness/needs.ts';
-import { metric } from '../support/metric.ts';
-import { startTessera, type Tessera } from '../support/tessera.ts';
+import { metric } from '../support/servers/metric.ts';
+import { startTessera, type Tessera } from '../support/servers/tessera.ts';
 
 const DESCRIPTORS_MAX = 400;
 

@@ -4,11 +4,15 @@ import { connect } from 'node:net';
 import * as iam from '@aws-sdk/client-iam';
 import { ListBucketsCommand, S3Client } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { type ClockedServer, point, startClockedServer } from '../support/clocked-server.ts';
-import { compressed, readRequestOf } from '../support/messages.ts';
-import { exportOf, gauge } from '../support/otlp.ts';
-import { type Signer, signedHeaders } from '../support/sign.ts';
-import { trinoCall } from '../support/trino-call.ts';
+import { compressed, readRequestOf } from '../support/clients/messages.ts';
+import { exportOf, gauge } from '../support/clients/otlp.ts';
+import { type Signer, signedHeaders } from '../support/clients/sign.ts';
+import { trinoCall } from '../support/clients/trino-call.ts';
+import {
+  type ClockedServer,
+  point,
+  startClockedServer,
+} from '../support/servers/clocked-server.ts';
 
 type Headers = Record<string, string>;
 

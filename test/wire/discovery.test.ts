@@ -6,8 +6,8 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { sharedTessera } from '../support/shared-tessera.ts';
-import { signedHeaders } from '../support/sign.ts';
+import { signedHeaders } from '../support/clients/sign.ts';
+import { sharedTessera } from '../support/servers/shared-tessera.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..');
 const server = sharedTessera();

@@ -11,17 +11,17 @@ import {
   WriteRecordsCommand,
 } from '@aws-sdk/client-timestream-write';
 import { beforeAll, expect, test } from 'vitest';
-import { awsSigner } from '../support/aws-signer.ts';
-import { point } from '../support/clocked-server.ts';
+import { awsSigner } from '../support/clients/aws-signer.ts';
 import {
   callCatalog,
   filesClient,
   type LoadedTable,
   objectAt,
   readFile,
-} from '../support/iceberg-client.ts';
-import { rowsOf } from '../support/rows.ts';
-import { sharedTessera } from '../support/shared-tessera.ts';
+} from '../support/clients/iceberg-client.ts';
+import { point } from '../support/servers/clocked-server.ts';
+import { sharedTessera } from '../support/servers/shared-tessera.ts';
+import { rowsOf } from '../support/sql/rows.ts';
 
 const server = sharedTessera();
 const { accessKeyId, secretAccessKey } = server;

@@ -5,8 +5,8 @@
 import { connect } from 'node:net';
 import { expect, test } from 'vitest';
 import { assertDefined } from '../../src/base/assert.ts';
-import { sharedTessera } from '../support/shared-tessera.ts';
-import { signedHeaders } from '../support/sign.ts';
+import { signedHeaders } from '../support/clients/sign.ts';
+import { sharedTessera } from '../support/servers/shared-tessera.ts';
 
 const tessera = sharedTessera();
 

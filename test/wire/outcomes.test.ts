@@ -1,8 +1,8 @@
 /** Tests that callers can request the outcome of each record, including for whole files of rows. */
 import { CreateDatabaseCommand, CreateTableCommand } from '@aws-sdk/client-timestream-write';
 import { beforeAll, expect, test } from 'vitest';
-import { type SharedTessera, sharedTessera } from '../support/shared-tessera.ts';
-import { signedHeaders } from '../support/sign.ts';
+import { signedHeaders } from '../support/clients/sign.ts';
+import { type SharedTessera, sharedTessera } from '../support/servers/shared-tessera.ts';
 
 const NOW_MS = Date.now();
 const LATE_MS = NOW_MS - 30 * 24 * 3600 * 1000;

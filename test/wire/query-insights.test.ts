@@ -16,7 +16,7 @@ import {
   point,
   resetClockedServer,
   retention,
-} from '../support/clocked-server.ts';
+} from '../support/servers/clocked-server.ts';
 
 const QueryInsights = { Mode: 'ENABLED_WITH_RATE_CONTROL' } as const;
 const HOUR = 3_600_000_000_000;

@@ -4,9 +4,9 @@
  */
 import { CreateDatabaseCommand, CreateTableCommand } from '@aws-sdk/client-timestream-write';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { type RawRequest, rawRequest } from '../support/raw-request.ts';
-import { signedHeaders } from '../support/sign.ts';
-import { startTessera, type Tessera } from '../support/tessera.ts';
+import { type RawRequest, rawRequest } from '../support/clients/raw-request.ts';
+import { signedHeaders } from '../support/clients/sign.ts';
+import { startTessera, type Tessera } from '../support/servers/tessera.ts';
 
 const TABLE = '/v1/namespaces/plant/tables/sensors';
 const METHODS = ['GET', 'HEAD', 'POST', 'PUT', 'DELETE', 'PATCH', 'OPTIONS'];

@@ -2,8 +2,8 @@
 import { request as begin } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { describe, expect, test } from 'vitest';
-import { awsSigner } from '../support/aws-signer.ts';
-import { sharedTessera } from '../support/shared-tessera.ts';
+import { awsSigner } from '../support/clients/aws-signer.ts';
+import { sharedTessera } from '../support/servers/shared-tessera.ts';
 
 const server = sharedTessera();
 

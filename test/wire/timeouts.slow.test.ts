@@ -5,8 +5,8 @@
 import { setTimeout } from 'node:timers/promises';
 import { CancelQueryCommand, QueryCommand } from '@aws-sdk/client-timestream-query';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { metric } from '../support/metric.ts';
-import { startTessera, type Tessera } from '../support/tessera.ts';
+import { metric } from '../support/servers/metric.ts';
+import { startTessera, type Tessera } from '../support/servers/tessera.ts';
 
 let server: Tessera;
 

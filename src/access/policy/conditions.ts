@@ -10,7 +10,7 @@
  */
 import { LRUCache } from 'lru-cache';
 import { ADDRESSES_REMEMBERED_MAX } from '../../base/limits/access.ts';
-import { addressRanges } from '../../host/address-ranges.ts';
+import { addressRanges } from '../../host/network/address-ranges.ts';
 import { type FactKey, type Facts, factOf } from './facts.ts';
 import { MalformedPolicy } from './malformed-policy.ts';
 import { TextPattern } from './text-pattern.ts';

@@ -8,8 +8,8 @@
  * may only load and run content from this server.
  */
 import { gzipSync } from 'node:zlib';
-import { OWN_COMMAND } from '../../host/own-command.ts';
-import { builtFiles, readBuiltFile } from '../../host/program-directory.ts';
+import { OWN_COMMAND } from '../../host/process/own-command.ts';
+import { builtFiles, readBuiltFile } from '../../host/process/program-directory.ts';
 import { randomId } from '../../host/random-id.ts';
 import type { BufferedRoute, HttpPage, RequestHead } from '../../http/buffered-route.ts';
 

@@ -6,7 +6,7 @@
 import { NATS_VERSION_SAFE } from '../../base/limits/substrate.ts';
 import { type EarlierRelease, HELD_BACK } from '../../host/config/earlier-releases.ts';
 import { memoryLimitFor } from '../../host/config/memory-plan.ts';
-import { nodeWarning } from '../../host/node-support.ts';
+import { nodeWarning } from '../../host/process/node-support.ts';
 import type { Values } from './metric-values.ts';
 
 interface Rule {

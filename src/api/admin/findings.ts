@@ -17,7 +17,7 @@ import {
 } from '../../base/limits/time.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
 import { systemClock } from '../../host/clock.ts';
-import type { Registry } from '../../host/metrics.ts';
+import type { Registry } from '../../host/metrics/metrics.ts';
 import type { Timers } from '../../host/timers.ts';
 import { RULES } from './finding-rules.ts';
 import { type MetricValue, type Sample, Values } from './metric-values.ts';

@@ -3,7 +3,7 @@
  * (Prometheus text format). The probes return JSON that includes reasons.
  */
 import type { Clock } from '../../host/clock.ts';
-import type { Registry } from '../../host/metrics.ts';
+import type { Registry } from '../../host/metrics/metrics.ts';
 import { systemTimers } from '../../host/timers.ts';
 import type { BufferedRoute, HttpPage } from '../../http/buffered-route.ts';
 import { type Finding, Findings } from './findings.ts';

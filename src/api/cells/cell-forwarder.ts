@@ -15,7 +15,7 @@ import {
   type UserKeys,
 } from '../../cells/api.ts';
 import { GENERATED_KEY_PREFIX } from '../../host/credentials.ts';
-import type { Outgoing } from '../../host/outgoing.ts';
+import type { Outgoing } from '../../host/network/outgoing.ts';
 import type { Timers } from '../../host/timers.ts';
 import type { RequestHead } from '../../http/buffered-route.ts';
 import type { Exchange } from '../../http/exchange.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { accessOf } from '../../../test/support/access-of.ts';
+import { accessOf } from '../../../test/support/components/access-of.ts';
 import type { RequestHead } from '../../http/buffered-route.ts';
 
 const KEYS = [

@@ -1,10 +1,10 @@
 /**
  * Collects what a request says about its metrics besides their finite samples, and stores it after
- * them: descriptions in the catalog, and all else in the marker table (base/metric-names.ts).
+ * them: descriptions in the catalog, and all else in the marker table (base/rows/metric-names.ts).
  */
 import { isTransient, ServiceError } from '../../base/errors.ts';
 import { MEASURE_NAME_BYTES_MAX, MEASURE_NAMES_PER_TABLE_MAX } from '../../base/limits/write.ts';
-import { MARKER_COLUMNS, markersOf } from '../../base/metric-names.ts';
+import { MARKER_COLUMNS, markersOf } from '../../base/rows/metric-names.ts';
 import type { DescribedMetric, TableName } from '../../catalog/api.ts';
 import {
   type BatchWriter,

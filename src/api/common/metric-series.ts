@@ -1,7 +1,7 @@
 /** Maps the name and the labels of a Prometheus or OTLP series to a measure name and dimensions. */
 
 import { DIMENSIONS_PER_RECORD_MAX, LABELS_PER_TABLE_MAX } from '../../base/limits/write.ts';
-import { measureNameOf, NAME_LABEL, OTHER_LABELS } from '../../base/metric-names.ts';
+import { measureNameOf, NAME_LABEL, OTHER_LABELS } from '../../base/rows/metric-names.ts';
 import { dimensionNameError, measureNameError } from '../../catalog/api.ts';
 import { Series, type SeriesForm } from '../../ingest/api.ts';
 

@@ -1,6 +1,6 @@
 /** Metrics of the non-AWS protocols. */
 import { Counter } from 'prom-client';
-import type { Registry } from '../../host/metrics.ts';
+import type { Registry } from '../../host/metrics/metrics.ts';
 
 export interface EndpointMetrics {
   readonly requests: Counter<'protocol' | 'status'>;

@@ -1,9 +1,12 @@
-/** Counts the names without rows of a table that has run out of names (catalog/unused-names.ts). */
+/**
+ * Counts the names without rows of a table that has run out of names
+ * (catalog/tables/unused-names.ts).
+ */
 import { LRUCache } from 'lru-cache';
 import type { Caller } from '../../base/caller.ts';
 import { DIMENSIONS_PER_RECORD_MAX } from '../../base/limits/write.ts';
-import { NAME_LABEL } from '../../base/metric-names.ts';
-import { EARLIEST_MS } from '../../base/ms-ranges.ts';
+import { NAME_LABEL } from '../../base/rows/metric-names.ts';
+import { EARLIEST_MS } from '../../base/time/ms-ranges.ts';
 import {
   type AccountCatalog,
   freeNames,

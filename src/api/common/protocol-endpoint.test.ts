@@ -1,8 +1,8 @@
 import { PassThrough } from 'node:stream';
 import { expect, test, vi } from 'vitest';
-import { accessOf } from '../../../test/support/access-of.ts';
-import { ACCOUNT } from '../../../test/support/new-catalog.ts';
-import { createRegistry } from '../../host/metrics.ts';
+import { accessOf } from '../../../test/support/components/access-of.ts';
+import { ACCOUNT } from '../../../test/support/components/new-catalog.ts';
+import { createRegistry } from '../../host/metrics/metrics.ts';
 import { nextTurn } from '../../host/timers.ts';
 import { BodyBuffers } from '../../http/body-buffers.ts';
 import { buffered } from '../../http/buffered-route.ts';

@@ -10,7 +10,7 @@ import { ServiceError, type ServiceErrorName } from '../../base/errors.ts';
 import { RETRY_AFTER_SECONDS } from '../../base/limits/requests.ts';
 import type { AccountCatalog } from '../../catalog/api.ts';
 import type { Clock } from '../../host/clock.ts';
-import { fencingTokensOf, isSentAgain } from '../../host/sent-again.ts';
+import { fencingTokensOf, isSentAgain } from '../../host/network/sent-again.ts';
 import type { BufferedRoute, HttpPage, RequestHead } from '../../http/buffered-route.ts';
 import type { RequestHeaders } from '../../http/route.ts';
 import type { QueryService } from '../../query/execute/api.ts';

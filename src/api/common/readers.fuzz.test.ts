@@ -4,12 +4,12 @@
  */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { readBody } from '../../../test/support/line-reader.ts';
-import { requestOf } from '../../../test/support/messages.ts';
-import { expectClientError, FUZZ_RUNS, mutated } from '../../../test/support/mutations.ts';
-import { BytesCache } from '../../base/bytes-cache.ts';
+import { requestOf } from '../../../test/support/clients/messages.ts';
+import { readBody } from '../../../test/support/components/line-reader.ts';
+import { expectClientError, FUZZ_RUNS, mutated } from '../../../test/support/inputs/mutations.ts';
+import { BytesCache } from '../../base/bytes/bytes-cache.ts';
 import { BODY_BYTES_PER_TURN } from '../../base/limits/requests.ts';
-import { seriesCaches } from '../../host/series-cache-limits.ts';
+import { seriesCaches } from '../../host/memory/series-cache-limits.ts';
 import { type BatchWriter, chargeSeries, type Series } from '../../ingest/api.ts';
 import { LineMemory, LineReader } from '../influx/line-reader.ts';
 import { precisionOf } from '../influx/precision.ts';

@@ -9,7 +9,7 @@
 import { randomUUID } from 'node:crypto';
 import { isTransient, ServiceError } from '../../base/errors.ts';
 import type { Clock } from '../../host/clock.ts';
-import { firstAttemptMicros, gatewayIdOf } from '../../host/sent-again.ts';
+import { firstAttemptMicros, gatewayIdOf } from '../../host/network/sent-again.ts';
 import { RequestTimes } from './request-times.ts';
 import { type SentRequest, UnfinishedRequests } from './unfinished-requests.ts';
 

@@ -6,7 +6,7 @@
 import type { AuditLog } from '../../access/api.ts';
 import { type Action, type Caller, databaseResource, tableResource } from '../../base/caller.ts';
 import { ServiceError } from '../../base/errors.ts';
-import { markersOf } from '../../base/metric-names.ts';
+import { markersOf } from '../../base/rows/metric-names.ts';
 import {
   type AccountCatalog,
   markerSettings,

@@ -18,7 +18,7 @@ export interface SentRequest {
   /** Tells equal bodies for different destinations apart. */
   readonly target: string;
   readonly body: Uint8Array;
-  /** Whether the client has marked the request as a retry (host/sent-again.ts). */
+  /** Whether the client has marked the request as a retry (host/network/sent-again.ts). */
   readonly isSentAgain?: boolean;
   /** Whether the server supplies the time of a row. Absent if the protocol requires all times. */
   readonly lacksTimes?: (() => Promise<boolean>) | undefined;

@@ -9,7 +9,7 @@
  * because small devices close the connection without waiting for the response.
  */
 import { LINE_REQUESTS_BEGUN_MAX, SMALL_WRITE_BYTES_MAX } from '../../base/limits/requests.ts';
-import { RequestOrder, type RequestOrderOptions } from '../../host/request-order.ts';
+import { RequestOrder, type RequestOrderOptions } from '../../host/network/request-order.ts';
 import type { RequestHead } from '../../http/buffered-route.ts';
 
 export type WriteQueue = Pick<RequestOrder, 'admit' | 'enter'>;

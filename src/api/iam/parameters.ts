@@ -4,7 +4,7 @@
  *     Tags.member.1.Key=team&Tags.member.1.Value=red&Tags.member.2.Key=…
  */
 import { IamError } from '../../access/api.ts';
-import { parseForm } from '../../host/form.ts';
+import { parseForm } from '../../host/network/form.ts';
 
 export class Parameters {
   readonly #inBody: URLSearchParams;

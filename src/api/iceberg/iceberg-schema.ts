@@ -1,6 +1,6 @@
 /** The columns of a table as Iceberg describes them. */
 
-import { SLOT_DIMENSION } from '../../base/names.ts';
+import { SLOT_DIMENSION } from '../../base/rows/names.ts';
 import type { TableEntry } from '../../catalog/api.ts';
 import { type NamedColumn, objectLayout, restOfTime } from '../../magnetic/api.ts';
 

@@ -8,7 +8,7 @@ import type { AuditLog, CallerOf } from '../../access/api.ts';
 import type { TableId } from '../../base/brand.ts';
 import { tableResource } from '../../base/caller.ts';
 import { ServiceError } from '../../base/errors.ts';
-import type { Disk, DiskFile } from '../../host/disk.ts';
+import type { Disk, DiskFile } from '../../host/files/disk.ts';
 import { type ByteRange, bytesOf, type OpenFile } from '../../substrate/buckets/api.ts';
 import type { GivenBucket, GivenRequest } from '../s3/s3-endpoint.ts';
 import { type IcebergDeps, whenCurrent } from './deps.ts';

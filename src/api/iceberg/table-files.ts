@@ -6,22 +6,22 @@
  *     hot rows, and the objects they overlap ──► merged, as a seal would write them
  *     live bins of a materialized view ──► computed by a query, in place of their stored rows
  *
- * All times are converted to microseconds (magnetic/micro-times.ts). Rows of a file that are past
- * retention, outside the requested period (period.ts), on a deletion list or not committed go into
- * a position delete file.
+ * All times are converted to microseconds (magnetic/format/micro-times.ts). Rows of a file that are
+ * past retention, outside the requested period (period.ts), on a deletion list or not committed go
+ * into a position delete file.
  *
  * An exported file holds its object, but pins it only while it is built or read. A table may
  * therefore be larger than the disk cache.
  */
 
-import { sumOf } from '../../base/arithmetic.ts';
 import type { Nanos, TableId, TileId } from '../../base/brand.ts';
+import { done, runWaits } from '../../base/concurrency/waits.ts';
 import { ServiceError } from '../../base/errors.ts';
-import { intersectionOf, unionOf } from '../../base/intervals.ts';
 import { SNAPSHOT_FILES_MAX } from '../../base/limits/requests.ts';
 import { VIEW_SCANS_MAX } from '../../base/limits/views.ts';
-import { floorMs, type MsRange, msRangeOf } from '../../base/ms-ranges.ts';
-import { done, runWaits } from '../../base/waits.ts';
+import { sumOf } from '../../base/numbers/arithmetic.ts';
+import { intersectionOf, unionOf } from '../../base/numbers/intervals.ts';
+import { floorMs, type MsRange, msRangeOf } from '../../base/time/ms-ranges.ts';
 import {
   type Catalog,
   isDownsampled,
@@ -31,7 +31,7 @@ import {
   type TableEntry,
 } from '../../catalog/api.ts';
 import { type Clock, nowNanos } from '../../host/clock.ts';
-import { type Disk, writeWhole } from '../../host/disk.ts';
+import { type Disk, writeWhole } from '../../host/files/disk.ts';
 import { randomId } from '../../host/random-id.ts';
 import {
   type JoinedFile,

@@ -3,13 +3,13 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
 import { Database } from '../../../test/differential/database.ts';
 import { InPlaceSealer } from '../../../test/sim/in-place-sealer.ts';
-import type { IngestWorld } from '../../../test/support/new-ingest.ts';
-import { newMagnetic } from '../../../test/support/new-magnetic.ts';
+import type { IngestWorld } from '../../../test/support/components/new-ingest.ts';
+import { newMagnetic } from '../../../test/support/components/new-magnetic.ts';
 import { assertDefined } from '../../base/assert.ts';
 import { ServiceError } from '../../base/errors.ts';
 import { SNAPSHOT_TTL_MS } from '../../base/limits/requests.ts';
 import { type Engine, openEngine, readRows } from '../../engine/api.ts';
-import { nodeDisk } from '../../host/node-disk.ts';
+import { nodeDisk } from '../../host/files/node-disk.ts';
 import type { MagneticStore } from '../../magnetic/api.ts';
 import { TableSnapshot } from '../../scan/api.ts';
 import { TableSnapshots, type TableSnapshotsOptions } from './table-snapshots.ts';

@@ -8,7 +8,7 @@
  * Errors have the format of OAuth 2, not that of the catalog.
  */
 import { ServiceError } from '../../base/errors.ts';
-import { parseForm } from '../../host/form.ts';
+import { parseForm } from '../../host/network/form.ts';
 import type { BufferedRoute, HttpPage, RequestHead } from '../../http/buffered-route.ts';
 import { page, refusalPage } from './responses.ts';
 

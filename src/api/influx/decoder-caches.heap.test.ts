@@ -1,10 +1,10 @@
 /** The caches of the line protocol and WriteRecords decoders, with what ingest attaches to them. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { writeLines } from '../../../test/support/line-reader.ts';
-import { type IngestWorld, newIngest } from '../../../test/support/new-ingest.ts';
+import { writeLines } from '../../../test/support/components/line-reader.ts';
+import { type IngestWorld, newIngest } from '../../../test/support/components/new-ingest.ts';
 import { retainedBytes } from '../../../test/support/retained-bytes.ts';
 import { SERIES_CACHE_BYTES_DEFAULT } from '../../base/limits/write.ts';
-import { seriesCacheBytes, seriesCaches } from '../../host/series-cache-limits.ts';
+import { seriesCacheBytes, seriesCaches } from '../../host/memory/series-cache-limits.ts';
 
 const ROWS = 4000;
 

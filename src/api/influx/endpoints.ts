@@ -9,8 +9,8 @@
  * for a partial write, like InfluxDB 1 and 3; InfluxDB 2 clients treat that like their own 422.
  */
 import { validation } from '../../base/errors.ts';
-import { fromBigInt } from '../../base/int64.ts';
 import { LINE_PROTOCOL_BODY_BYTES_MAX } from '../../base/limits/requests.ts';
+import { fromBigInt } from '../../base/numbers/int64.ts';
 import type { HttpPage } from '../../http/buffered-route.ts';
 import { type Destination, destinationOf } from '../common/destination.ts';
 import type { ProtocolEndpoint, Refusal, RequestDeps } from '../common/protocol-endpoint.ts';

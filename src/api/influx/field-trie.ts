@@ -8,8 +8,8 @@
  * comparison and parsing its value.
  */
 
-import { isSame } from '../../base/byte-ranges.ts';
-import type { CacheAccount, CacheBudget } from '../../base/cache-budget.ts';
+import { isSame } from '../../base/bytes/byte-ranges.ts';
+import type { CacheAccount, CacheBudget } from '../../base/collections/cache-budget.ts';
 import {
   ATTRIBUTES_PER_TABLE_MAX,
   ELEMENT_TEMPLATES_MAX,

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { scaled } from '../../../test/harness/scale.ts';
-import { type ReadRecord, readBody } from '../../../test/support/line-reader.ts';
+import { type ReadRecord, readBody } from '../../../test/support/components/line-reader.ts';
 import { DIMENSION_NAME_BYTES_MAX } from '../../base/limits/write.ts';
 import { WriteReport } from '../common/write-report.ts';
 import { LineMemory, LineReader } from './line-reader.ts';

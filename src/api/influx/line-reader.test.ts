@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { type ReadRecord, readBody } from '../../../test/support/line-reader.ts';
+import { type ReadRecord, readBody } from '../../../test/support/components/line-reader.ts';
 import { WriteReport } from '../common/write-report.ts';
 import { LineMemory, LineReader } from './line-reader.ts';
 import { precisionOf } from './precision.ts';

@@ -9,18 +9,18 @@
  * that caches the repeated parts of lines.
  */
 
-import { BytesCache } from '../../base/bytes-cache.ts';
-import { multiplyInt64, parseInt64 } from '../../base/int64.ts';
+import { BytesCache } from '../../base/bytes/bytes-cache.ts';
 import {
   ENCODED_SERIES_BYTES_MAX,
   LINE_FIELDS_BYTES_MAX,
   LINE_QUOTED_BYTES_MAX,
 } from '../../base/limits/requests.ts';
 import { MEASURE_NAME_BYTES_MAX } from '../../base/limits/write.ts';
-import { escapedName } from '../../base/names.ts';
+import { multiplyInt64, parseInt64 } from '../../base/numbers/int64.ts';
+import { escapedName } from '../../base/rows/names.ts';
 import type { TableEntry } from '../../catalog/api.ts';
 import { unescapeName } from '../../codecs/line-protocol/api.ts';
-import { seriesCaches } from '../../host/series-cache-limits.ts';
+import { seriesCaches } from '../../host/memory/series-cache-limits.ts';
 import {
   ABSENT,
   type BatchWriter,

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { accessOf } from '../../../test/support/access-of.ts';
-import { newIngest } from '../../../test/support/new-ingest.ts';
-import { NO_AUDIT_LOG } from '../../../test/support/no-audit-log.ts';
-import { NO_QUERIES } from '../../../test/support/no-queries.ts';
+import { accessOf } from '../../../test/support/components/access-of.ts';
+import { newIngest } from '../../../test/support/components/new-ingest.ts';
+import { NO_AUDIT_LOG } from '../../../test/support/components/no-audit-log.ts';
+import { NO_QUERIES } from '../../../test/support/components/no-queries.ts';
 import type { AccessKey } from '../../host/credentials.ts';
-import { createRegistry } from '../../host/metrics.ts';
+import { createRegistry } from '../../host/metrics/metrics.ts';
 import { endpointMetrics } from '../common/metrics.ts';
 import { ProtocolEndpoints } from '../common/protocol-endpoints.ts';
 

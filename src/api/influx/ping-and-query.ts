@@ -9,7 +9,7 @@
 import type { Caller } from '../../base/caller.ts';
 import { ServiceError } from '../../base/errors.ts';
 import { INFLUXQL_BODY_BYTES_MAX } from '../../base/limits/requests.ts';
-import { parseForm } from '../../host/form.ts';
+import { parseForm } from '../../host/network/form.ts';
 import type { BufferedRoute, HttpPage, RequestHead } from '../../http/buffered-route.ts';
 import { retentionOf } from '../../query/analyse/api.ts';
 import {

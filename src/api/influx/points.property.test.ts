@@ -7,8 +7,8 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { REFERENCE_HINT, withDatabase } from '../../../test/differential/database.ts';
 import { scaled } from '../../../test/harness/scale.ts';
-import { START_MS } from '../../../test/support/new-catalog.ts';
-import { expectSameRows } from '../../../test/support/random-statements.ts';
+import { START_MS } from '../../../test/support/components/new-catalog.ts';
+import { expectSameRows } from '../../../test/support/sql/random-statements.ts';
 
 type Fields = Readonly<Record<string, string>>;
 

@@ -2,7 +2,7 @@
 
 import { NAME_LENGTH_MAX, NAME_LENGTH_MIN } from '../../base/limits/catalog.ts';
 import { DIMENSIONS_PER_RECORD_MAX } from '../../base/limits/write.ts';
-import { escapedName, NOT_IN_TABLE_NAME } from '../../base/names.ts';
+import { escapedName, NOT_IN_TABLE_NAME } from '../../base/rows/names.ts';
 import { measureNameError, type TableEntry } from '../../catalog/api.ts';
 import {
   type LineTokenizer,

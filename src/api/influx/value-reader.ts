@@ -9,11 +9,11 @@
  * `error` holds the reason if a value cannot be parsed.
  */
 import { isUtf8 } from 'node:buffer';
-import { dataViewOf } from '../../base/byte-ranges.ts';
-import { parseDouble, readShortDouble } from '../../base/double-text.ts';
-import { parseInt64 } from '../../base/int64.ts';
+import { dataViewOf } from '../../base/bytes/byte-ranges.ts';
 import { LINE_FIELDS_BYTES_MAX } from '../../base/limits/requests.ts';
 import { STRING_BYTES_MAX } from '../../base/limits/write.ts';
+import { parseDouble, readShortDouble } from '../../base/numbers/double-text.ts';
+import { parseInt64 } from '../../base/numbers/int64.ts';
 import { isEnd, LineTokenizer } from '../../codecs/line-protocol/api.ts';
 import { ABSENT, BIGINT, BOOLEAN, DOUBLE, type RecordBatch, VARCHAR } from '../../ingest/api.ts';
 import type { Cells, TextList } from '../../memory/api.ts';

@@ -3,12 +3,12 @@
  * It builds no tree of the JSON, and yields to the event loop between slices of it.
  */
 import { ServiceError, validation } from '../../base/errors.ts';
-import { type JsonBuilder, JsonReader } from '../../base/json-reader.ts';
 import {
   BODY_BYTES_PER_TURN,
   OTLP_BODY_BYTES_MAX,
   OTLP_JSON_DEPTH_MAX,
 } from '../../base/limits/requests.ts';
+import { type JsonBuilder, JsonReader } from '../../base/text/json-reader.ts';
 import { ProtobufWriter } from '../../codecs/protobuf/api.ts';
 import { nextTurn } from '../../host/timers.ts';
 import { decodeUtf8, serializationError } from '../../http/json.ts';

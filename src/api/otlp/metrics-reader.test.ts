@@ -1,10 +1,10 @@
 /** Tests how OTLP requests become records. Most are written as JSON, which is converted first. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { readBody } from '../../../test/support/line-reader.ts';
-import { field } from '../../../test/support/messages.ts';
-import { expectClientError, FUZZ_RUNS, mutated } from '../../../test/support/mutations.ts';
-import { attributesOf, exportOf, gauge } from '../../../test/support/otlp.ts';
+import { field } from '../../../test/support/clients/messages.ts';
+import { attributesOf, exportOf, gauge } from '../../../test/support/clients/otlp.ts';
+import { readBody } from '../../../test/support/components/line-reader.ts';
+import { expectClientError, FUZZ_RUNS, mutated } from '../../../test/support/inputs/mutations.ts';
 import { BODY_BYTES_PER_TURN } from '../../base/limits/requests.ts';
 import { nextTurn } from '../../host/timers.ts';
 import { MetricExtras } from '../common/metric-extras.ts';

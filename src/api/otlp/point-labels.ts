@@ -13,7 +13,7 @@ import {
   NAME_LABEL,
   TEMPORALITY_LABEL,
   UNIT_LABEL,
-} from '../../base/metric-names.ts';
+} from '../../base/rows/metric-names.ts';
 import { utf8Length } from '../../catalog/api.ts';
 import { BYTES } from '../../codecs/protobuf/api.ts';
 import { isIdentifying } from '../../promql/api.ts';

@@ -7,11 +7,11 @@
  * Each part follows its length, so that no two series have the same key.
  */
 
-import { copyBytes, dataViewOf } from '../../base/byte-ranges.ts';
-import { BytesCache, ENTRY_BYTES_MAX } from '../../base/bytes-cache.ts';
+import { copyBytes, dataViewOf } from '../../base/bytes/byte-ranges.ts';
+import { BytesCache, ENTRY_BYTES_MAX } from '../../base/bytes/bytes-cache.ts';
 import { LABEL_BYTES_MAX, MEASURE_NAME_BYTES_MAX } from '../../base/limits/write.ts';
 import { metricDescriptions, TableSchema } from '../../catalog/api.ts';
-import { seriesCaches } from '../../host/series-cache-limits.ts';
+import { seriesCaches } from '../../host/memory/series-cache-limits.ts';
 import { chargeSeries, type Series } from '../../ingest/api.ts';
 import { isFirstMonotonic } from '../../promql/api.ts';
 import { type Label, metricSeries } from '../common/metric-series.ts';

@@ -9,9 +9,9 @@
  * All bodies are protobuf, compressed by Snappy.
  */
 
-import { BytesCache } from '../../base/bytes-cache.ts';
+import { BytesCache } from '../../base/bytes/bytes-cache.ts';
 import { REMOTE_WRITE_BODY_BYTES_MAX } from '../../base/limits/requests.ts';
-import { seriesCaches } from '../../host/series-cache-limits.ts';
+import { seriesCaches } from '../../host/memory/series-cache-limits.ts';
 import { freeChunk } from '../../http/body-buffers.ts';
 import type { HttpPage, RequestHead } from '../../http/buffered-route.ts';
 import { chargeSeries, type Series } from '../../ingest/api.ts';

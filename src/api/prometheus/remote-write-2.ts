@@ -11,7 +11,7 @@
  */
 import { ServiceError } from '../../base/errors.ts';
 import { BODY_BYTES_PER_TURN, REMOTE_WRITE_BODY_BYTES_MAX } from '../../base/limits/requests.ts';
-import { NAME_LABEL } from '../../base/metric-names.ts';
+import { NAME_LABEL } from '../../base/rows/metric-names.ts';
 import { BYTES, ProtobufCursor, ProtobufWriter, VARINT } from '../../codecs/protobuf/api.ts';
 import { nextTurn } from '../../host/timers.ts';
 import { METADATA_FIELDS, METRIC_TYPES } from './metric-metadata.ts';

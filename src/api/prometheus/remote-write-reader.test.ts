@@ -1,10 +1,15 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { readBody } from '../../../test/support/line-reader.ts';
-import { field, requestOf, type SentSeries, seriesOf } from '../../../test/support/messages.ts';
-import { BytesCache } from '../../base/bytes-cache.ts';
+import {
+  field,
+  requestOf,
+  type SentSeries,
+  seriesOf,
+} from '../../../test/support/clients/messages.ts';
+import { readBody } from '../../../test/support/components/line-reader.ts';
+import { BytesCache } from '../../base/bytes/bytes-cache.ts';
 import { ServiceError } from '../../base/errors.ts';
-import { seriesCaches } from '../../host/series-cache-limits.ts';
+import { seriesCaches } from '../../host/memory/series-cache-limits.ts';
 import { chargeSeries, type Series } from '../../ingest/api.ts';
 import { WriteReport } from '../common/write-report.ts';
 import { RemoteWriteReader } from './remote-write-reader.ts';

@@ -10,9 +10,9 @@
  * Native histograms are reported as not stored.
  */
 
-import type { BytesCache } from '../../base/bytes-cache.ts';
-import { multiplyInt64 } from '../../base/int64.ts';
+import type { BytesCache } from '../../base/bytes/bytes-cache.ts';
 import { ENCODED_SERIES_BYTES_MAX } from '../../base/limits/requests.ts';
+import { multiplyInt64 } from '../../base/numbers/int64.ts';
 import { BYTES, FIXED64, ProtobufCursor, VARINT } from '../../codecs/protobuf/api.ts';
 import { type BatchWriter, DOUBLE, SCALAR_SHAPES, type Series } from '../../ingest/api.ts';
 import { STALENESS_MARKER } from '../../promql/api.ts';

@@ -1,8 +1,8 @@
 /** Decodes the labels of a Prometheus series, which all its samples share. */
 
 import { isUtf8 } from 'node:buffer';
-import { dataViewOf, isSameBytes } from '../../base/byte-ranges.ts';
-import { measureNameOf, NAME_LABEL } from '../../base/metric-names.ts';
+import { dataViewOf, isSameBytes } from '../../base/bytes/byte-ranges.ts';
+import { measureNameOf, NAME_LABEL } from '../../base/rows/metric-names.ts';
 import { BYTES, type ProtobufCursor } from '../../codecs/protobuf/api.ts';
 import { Series, SeriesForm, StringPacker } from '../../ingest/api.ts';
 import { isVerbatim, metricSeries } from '../common/metric-series.ts';

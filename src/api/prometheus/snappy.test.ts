@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { snappyCompress } from 'hyparquet-writer/src/snappy.js';
 import { describe, expect, test } from 'vitest';
-import { compressed, varint } from '../../../test/support/messages.ts';
+import { compressed, varint } from '../../../test/support/clients/messages.ts';
 import { ServiceError } from '../../base/errors.ts';
 import { decompressSnappy } from './snappy.ts';
 

@@ -6,9 +6,9 @@
 import { tableResource } from '../../base/caller.ts';
 import { validation } from '../../base/errors.ts';
 import { PROMQL_QUEUE_MS_DEFAULT, PROMQL_VIEW_VALUES_MAX } from '../../base/limits/promql.ts';
-import { NAME_LABEL } from '../../base/metric-names.ts';
-import { EARLIEST_MS } from '../../base/ms-ranges.ts';
-import { quotedName, quotedText } from '../../base/sql-quotes.ts';
+import { NAME_LABEL } from '../../base/rows/metric-names.ts';
+import { quotedName, quotedText } from '../../base/text/sql-quotes.ts';
+import { EARLIEST_MS } from '../../base/time/ms-ranges.ts';
 import { isDownsampled, shownColumns, type TableEntry } from '../../catalog/api.ts';
 import { pagesOf } from '../../jobs/api.ts';
 import {

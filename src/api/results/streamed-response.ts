@@ -5,7 +5,7 @@
 import type { Readable } from 'node:stream';
 import { ServiceError } from '../../base/errors.ts';
 import { RESULT_SILENCE_MS_MAX } from '../../base/limits/requests.ts';
-import { closeWhenSilent } from '../../host/silent-socket.ts';
+import { closeWhenSilent } from '../../host/network/silent-socket.ts';
 import type { Exchange } from '../../http/exchange.ts';
 import type { MemberResponse } from '../../http/proxy-to-member.ts';
 

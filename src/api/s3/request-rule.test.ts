@@ -1,4 +1,4 @@
-/** What requests may ask for, without a server; test/e2e/buckets.test.ts has one. */
+/** What requests may ask for, without a server; test/e2e/storage/buckets.test.ts has one. */
 import { expect, test } from 'vitest';
 import type { Caller } from '../../base/caller.ts';
 import { operationOf } from './operations.ts';

@@ -1,8 +1,8 @@
 /** Both forms in which records go from one member to another. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { recordsOf, writeLines } from '../../../test/support/line-reader.ts';
-import { newIngest } from '../../../test/support/new-ingest.ts';
+import { recordsOf, writeLines } from '../../../test/support/components/line-reader.ts';
+import { newIngest } from '../../../test/support/components/new-ingest.ts';
 import type { ShardId } from '../../base/brand.ts';
 import { encodeBatch, ForwardedBatches } from '../../cluster/forwarded-batch.ts';
 import { batchToJson } from '../../cluster/forwarded-json.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { OWNER } from '../../../test/support/new-catalog.ts';
-import { NO_QUERIES } from '../../../test/support/no-queries.ts';
+import { OWNER } from '../../../test/support/components/new-catalog.ts';
+import { NO_QUERIES } from '../../../test/support/components/no-queries.ts';
 import type { Peers } from '../../cluster/api.ts';
 import { forwardingQueryService } from './forwarding-query-service.ts';
 

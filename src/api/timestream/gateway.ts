@@ -35,8 +35,8 @@ import {
 import { WRITE_RESPONSE_MS_MAX } from '../../base/limits/write.ts';
 import { type Member, type MemberChoice, newAttempt } from '../../cluster/api.ts';
 import type { Clock } from '../../host/clock.ts';
-import type { Outgoing } from '../../host/outgoing.ts';
-import { FENCING_TOKENS, isSentAgain, withAttemptTimes } from '../../host/sent-again.ts';
+import type { Outgoing } from '../../host/network/outgoing.ts';
+import { FENCING_TOKENS, isSentAgain, withAttemptTimes } from '../../host/network/sent-again.ts';
 import type { Timers } from '../../host/timers.ts';
 import type { Exchange } from '../../http/exchange.ts';
 import type { HttpRequest } from '../../http/messages.ts';

@@ -68,7 +68,7 @@ export interface RequestContext extends Origin {
   readonly reportRepeated?: ((records: number) => void) | undefined;
   /** Whether this is a retry of a request that got no response. */
   readonly isSentAgain?: boolean;
-  /** The same for all attempts of a request (host/sent-again.ts). */
+  /** The same for all attempts of a request (host/network/sent-again.ts). */
   readonly invocation?: number | undefined;
   /** Identifies the attempts of a gateway (cluster/write-fence.ts). */
   readonly fencingTokens?: string;

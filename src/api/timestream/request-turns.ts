@@ -1,10 +1,15 @@
 /**
  * Makes the Timestream requests of one thread take turns once there are many of them
- * (host/request-order.ts). Writes have a queue of their own, so that they delay no other request.
+ * (host/network/request-order.ts). Writes have a queue of their own, so that they delay no other
+ * request.
  */
 import { BYTES_WITHOUT_TURNS, REQUESTS_WITHOUT_TURNS } from '../../base/limits/requests.ts';
 import { systemClock } from '../../host/clock.ts';
-import { type BegunRequest, type OrderedRequest, RequestOrder } from '../../host/request-order.ts';
+import {
+  type BegunRequest,
+  type OrderedRequest,
+  RequestOrder,
+} from '../../host/network/request-order.ts';
 import { nextTurn, systemTimers } from '../../host/timers.ts';
 import type { HttpRequest } from '../../http/messages.ts';
 import { discardBody } from '../../http/read-body.ts';

@@ -3,7 +3,7 @@ import { ListDatabasesCommand, TimestreamWriteClient } from '@aws-sdk/client-tim
 import { pino } from 'pino';
 import { expect, it, onTestFinished } from 'vitest';
 import { Callers } from '../../access/api.ts';
-import { createRegistry } from '../../host/metrics.ts';
+import { createRegistry } from '../../host/metrics/metrics.ts';
 import { ApiServer } from '../../http/api-server.ts';
 import { wireMetrics } from '../../http/metrics.ts';
 import { isTimestreamCall, TimestreamEndpoint } from '../api.ts';

@@ -1,7 +1,7 @@
 import { validateHeaderValue } from 'node:http';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { FUZZ_RUNS, mutatedWords } from '../../../test/support/mutations.ts';
+import { FUZZ_RUNS, mutatedWords } from '../../../test/support/inputs/mutations.ts';
 import { TrinoError } from './errors.ts';
 import { orderOf } from './session-statement.ts';
 

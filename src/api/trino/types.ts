@@ -2,7 +2,7 @@
  * Describes the types of result columns to Trino clients. The query service encodes the values
  * (trino-json.ts).
  */
-import { quotedName } from '../../base/sql-quotes.ts';
+import { quotedName } from '../../base/text/sql-quotes.ts';
 import { displayType, type RowField, type SqlType } from '../../query/analyse/api.ts';
 
 interface TrinoType {

@@ -3,7 +3,7 @@
  *
  *     $   .name   [0]   ["name"]
  */
-import { type JsonBuilder, readJsonAs } from '../json-reader.ts';
+import { type JsonBuilder, readJsonAs } from './json-reader.ts';
 
 /**
  * A JSON value that keeps numbers as they are written, because `JSON.parse` would round integers

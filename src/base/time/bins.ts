@@ -10,7 +10,7 @@
  *
  * A time belongs to the latest bin that starts at or before it, so bins never overlap.
  */
-import { floorDiv, floorTo } from '../arithmetic.ts';
+import { floorDiv, floorTo } from '../numbers/arithmetic.ts';
 import {
   addMonthsToDays,
   checkedNanos,

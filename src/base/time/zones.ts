@@ -1,7 +1,7 @@
 /**
  * Time zones in SQL: their names and offsets, and conversions between instants and local times.
  */
-import { floorDiv } from '../arithmetic.ts';
+import { floorDiv } from '../numbers/arithmetic.ts';
 import { withPatternCache } from '../text/pattern-cache.ts';
 import { checkedNanos } from './calendar.ts';
 import { fixedZone, zoneNamed } from './zone-name.ts';

@@ -1,10 +1,10 @@
 /** Brings the new cell's copy of an account up to date, within one attempt of a move. */
 import { isDeepStrictEqual } from 'node:util';
 import { crc32 } from 'node:zlib';
-import { sumOf } from '../../base/arithmetic.ts';
-import { forEachLimited } from '../../base/for-each-limited.ts';
+import { forEachLimited } from '../../base/concurrency/for-each-limited.ts';
 import { BACKUP_COPIES_AT_ONCE_MAX, RESTORE_CHUNK_BYTES } from '../../base/limits/backup.ts';
 import { MOVE_RECORD_CHARS_MAX } from '../../base/limits/cells.ts';
+import { sumOf } from '../../base/numbers/arithmetic.ts';
 import type {
   AccountImage,
   Attempt,

@@ -6,7 +6,7 @@ import { buffer } from 'node:stream/consumers';
 import type { TableId } from '../../base/brand.ts';
 import { ServiceError } from '../../base/errors.ts';
 import { RESTORE_CHUNK_BYTES } from '../../base/limits/backup.ts';
-import { createWhole, type Disk } from '../../host/disk.ts';
+import { createWhole, type Disk } from '../../host/files/disk.ts';
 import { asideKeyOf, fileChecksum, type MagneticStore, prefixesOf } from '../../magnetic/api.ts';
 import type { BucketsOf, DirectoryBucketsOf } from '../../substrate/buckets/api.ts';
 import type { RangedObjects } from '../../substrate/objects/api.ts';

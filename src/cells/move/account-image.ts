@@ -1,8 +1,9 @@
 /** Describes an account apart from its cell, so that another cell can take it over. */
-import { sumOf } from '../../base/arithmetic.ts';
+
 import type { DatabaseId, TableId } from '../../base/brand.ts';
 import { ServiceError, validation } from '../../base/errors.ts';
 import { MOVED_FILES_MAX } from '../../base/limits/cells.ts';
+import { sumOf } from '../../base/numbers/arithmetic.ts';
 import {
   type AccountKey,
   accountToJson,

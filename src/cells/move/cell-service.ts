@@ -2,9 +2,10 @@
  * A cell's side of the CellApi. All state is in the catalog and the stores, so any member can
  * answer.
  */
-import { sumOf } from '../../base/arithmetic.ts';
+
 import { assertDefined } from '../../base/assert.ts';
 import { validation } from '../../base/errors.ts';
+import { sumOf } from '../../base/numbers/arithmetic.ts';
 import {
   type Catalog,
   type CatalogRecord,

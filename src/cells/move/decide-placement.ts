@@ -1,4 +1,4 @@
-/** Validates the steps of a move (catalog/placement.ts). */
+/** Validates the steps of a move (catalog/accounts/placement.ts). */
 import type { TableId } from '../../base/brand.ts';
 import { ServiceError, validation } from '../../base/errors.ts';
 import {

@@ -15,11 +15,12 @@ import {
 import type { LogIndex } from '../../base/brand.ts';
 import { type BackupLocation, checkLocation } from '../../host/config/backup-config.ts';
 import { environmentName } from '../../host/config/options.ts';
+import { nodeDisk } from '../../host/files/node-disk.ts';
 import { createLogger, type Logger } from '../../host/logger.ts';
-import { nodeDisk } from '../../host/node-disk.ts';
 import { asideKeyOf } from '../../magnetic/api.ts';
-import { readCredentialsFile } from '../../server/backup.ts';
-import { openCopiedCluster } from '../../server/copied-cluster.ts';
+import { readCredentialsFile } from '../../server/backup/backup.ts';
+import { openCopiedCluster } from '../../server/backup/copied-cluster.ts';
+import { isoTime, MACHINE } from '../../server/backup/open-backup.ts';
 import {
   backupDirOf,
   bucketDirOf,
@@ -27,8 +28,7 @@ import {
   METADATA_LOG,
   objectDirOf,
   SHARD_LOG,
-} from '../../server/data-directory.ts';
-import { isoTime, MACHINE } from '../../server/open-backup.ts';
+} from '../../server/storage/data-directory.ts';
 import { ReadOnlyDirectoryObjects } from '../../substrate/objects/api.ts';
 import { LogTrimmed, readLogBounds, readStoredLog } from '../../substrate/wal/api.ts';
 import { checkedConfig } from '../checked-config.ts';

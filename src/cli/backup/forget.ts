@@ -1,8 +1,8 @@
 /** `tessera backup forget`: deletes a timeline, which expiry never does entirely. */
 import { forgetTimeline, openRepository } from '../../backup/api.ts';
 import { systemClock } from '../../host/clock.ts';
-import { METADATA_LOG } from '../../server/data-directory.ts';
-import { candidatesFor, isoTime, MACHINE } from '../../server/open-backup.ts';
+import { candidatesFor, isoTime, MACHINE } from '../../server/backup/open-backup.ts';
+import { METADATA_LOG } from '../../server/storage/data-directory.ts';
 import type { BackupFlags } from '../flags.ts';
 import { writeOut } from '../write-out.ts';
 import { locationOf, readBackup, usageError, writeTarget } from './open.ts';

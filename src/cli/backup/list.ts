@@ -5,7 +5,7 @@ import {
   incompleteSpans,
   isoTime,
   type OpenBackup,
-} from '../../server/open-backup.ts';
+} from '../../server/backup/open-backup.ts';
 import type { BackupFlags } from '../flags.ts';
 import { aligned, sizeText } from '../inspect/text.ts';
 import { writeOut } from '../write-out.ts';

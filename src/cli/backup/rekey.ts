@@ -3,7 +3,7 @@ import { isRepository, readTarget, rekey } from '../../backup/api.ts';
 import { passphraseOf } from '../../host/config/backup-config.ts';
 import { secretVariable } from '../../host/config/config.ts';
 import { NEW_BACKUP_KEY } from '../../host/config/environment.ts';
-import { MACHINE } from '../../server/open-backup.ts';
+import { MACHINE } from '../../server/backup/open-backup.ts';
 import { CommandError, EXIT } from '../exit.ts';
 import type { BackupFlags } from '../flags.ts';
 import { Progress } from '../transfer/progress.ts';

@@ -9,7 +9,7 @@ import {
   type OpenBackup,
   type RestoreRequest,
   type SelectedPoint,
-} from '../../server/open-backup.ts';
+} from '../../server/backup/open-backup.ts';
 import type { RestoreFlags } from '../flags.ts';
 import { usageError } from './open.ts';
 

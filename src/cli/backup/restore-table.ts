@@ -6,10 +6,10 @@
 import type { TimestreamWriteClient } from '@aws-sdk/client-timestream-write';
 import { createTableRequest } from '../../api/api.ts';
 import { type UploadedTable, uploadTable } from '../../backup/api.ts';
-import { isMarkerTable } from '../../base/metric-names.ts';
+import { isMarkerTable } from '../../base/rows/metric-names.ts';
 import type { CatalogState, TableEntry, TableName } from '../../catalog/api.ts';
-import { isoTime, MACHINE, type OpenBackup, selectPoint } from '../../server/open-backup.ts';
-import { type SealedTables, sealTables } from '../../server/sealed-tables.ts';
+import { isoTime, MACHINE, type OpenBackup, selectPoint } from '../../server/backup/open-backup.ts';
+import { type SealedTables, sealTables } from '../../server/backup/sealed-tables.ts';
 import { storedIn } from '../../tiles/api.ts';
 import { callOperation } from '../call-operation.ts';
 import { findServer, printTarget, type ServerAddress, writeClient } from '../client.ts';

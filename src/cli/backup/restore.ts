@@ -7,9 +7,9 @@ import {
   restore,
 } from '../../backup/api.ts';
 import type { LogIndex } from '../../base/brand.ts';
+import { nodeDisk } from '../../host/files/node-disk.ts';
 import { createLogger } from '../../host/logger.ts';
-import { nodeDisk } from '../../host/node-disk.ts';
-import { OWN_COMMAND } from '../../host/own-command.ts';
+import { OWN_COMMAND } from '../../host/process/own-command.ts';
 import {
   candidatesFor,
   isoTime,
@@ -18,9 +18,9 @@ import {
   pointOf,
   type SelectedPoint,
   selectPoint,
-} from '../../server/open-backup.ts';
-import { newCluster } from '../../server/restored-cluster.ts';
-import { contentsOf, newDataDirectory } from '../../server/restored-directory.ts';
+} from '../../server/backup/open-backup.ts';
+import { newCluster } from '../../server/backup/restored-cluster.ts';
+import { contentsOf, newDataDirectory } from '../../server/backup/restored-directory.ts';
 import { checkedConfig } from '../checked-config.ts';
 import type { RestoreFlags } from '../flags.ts';
 import { countText, sizeText } from '../inspect/text.ts';

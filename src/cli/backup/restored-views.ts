@@ -11,7 +11,7 @@ import {
   NON_FINITE_COLUMN,
   type TableEntry,
 } from '../../catalog/api.ts';
-import { isoTime } from '../../server/open-backup.ts';
+import { isoTime } from '../../server/backup/open-backup.ts';
 import { CommandError, EXIT } from '../exit.ts';
 import { printable } from '../inspect/text.ts';
 

@@ -3,7 +3,7 @@
  * contain dots, so `a.b.c` is matched against what exists, and `"a.b".c` removes any doubt.
  */
 
-import { isMarkerTable, markersOf, ownerOf } from '../../base/metric-names.ts';
+import { isMarkerTable, markersOf, ownerOf } from '../../base/rows/metric-names.ts';
 import type { CatalogState, TableEntry, TableName } from '../../catalog/api.ts';
 import { CommandError, EXIT } from '../exit.ts';
 import type { RestoreFlags } from '../flags.ts';

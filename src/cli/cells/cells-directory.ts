@@ -13,8 +13,8 @@ import { join } from 'node:path';
 import { assertDefined } from '../../base/assert.ts';
 import { type CellsJson, InvalidCells, parseCells } from '../../cells/api.ts';
 import { type AccessKey, credentialsFileOf, keysForAccounts } from '../../host/credentials.ts';
-import { replaceFile } from '../../host/replace-file.ts';
-import { urlOf } from '../../server/endpoints.ts';
+import { replaceFile } from '../../host/files/replace-file.ts';
+import { urlOf } from '../../server/network/endpoints.ts';
 import type { CellAddress } from './cell-addresses.ts';
 
 export interface CellsDirectory {

@@ -12,11 +12,11 @@ import {
 import { systemClock } from '../../host/clock.ts';
 import { settingsOf, storeConfig } from '../../host/config/config.ts';
 import { credentialsFileOf, readCredentials } from '../../host/credentials.ts';
-import { Outgoing } from '../../host/outgoing.ts';
+import { Outgoing } from '../../host/network/outgoing.ts';
 import { systemTimers } from '../../host/timers.ts';
 import { readPem } from '../../host/tls/certificate.ts';
-import { cellClients } from '../../server/cell-links.ts';
-import { type CellsSource, openCellsSource } from '../../server/cells-source.ts';
+import { cellClients } from '../../server/cells/cell-links.ts';
+import { type CellsSource, openCellsSource } from '../../server/cells/cells-source.ts';
 import { CommandError, EXIT, exitWith } from '../exit.ts';
 import { sizeText } from '../inspect/text.ts';
 import { flagsByName } from '../setting-flags.ts';

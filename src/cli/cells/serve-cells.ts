@@ -8,12 +8,12 @@
  */
 import { resolve } from 'node:path';
 import type { Config } from '../../host/config/config.ts';
+import { newTemporaryDirectory, removeDirectory } from '../../host/files/scratch-directory.ts';
 import type { Logger } from '../../host/logger.ts';
-import { newTemporaryDirectory, removeDirectory } from '../../host/scratch-directory.ts';
-import { VERSION } from '../../host/version.ts';
-import { startDiscovery } from '../../server/discovery-server.ts';
-import { urlOf } from '../../server/endpoints.ts';
-import { explainStart } from '../../server/start-failure.ts';
+import { VERSION } from '../../host/process/version.ts';
+import { urlOf } from '../../server/network/endpoints.ts';
+import { startDiscovery } from '../../server/processes/discovery-server.ts';
+import { explainStart } from '../../server/processes/start-failure.ts';
 import { bannerKeyText, endpointLines, regionText } from '../export-lines.ts';
 import { NEXT_STEPS } from '../next-steps.ts';
 import { type HeldDirectory, holdDirectory } from '../processes/held-directory.ts';

@@ -12,10 +12,10 @@ import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { Callers } from '../../access/api.ts';
 import { S3Endpoint } from '../../api/api.ts';
+import { nodeDisk } from '../../host/files/node-disk.ts';
+import { removeDirectory } from '../../host/files/scratch-directory.ts';
 import type { Logger } from '../../host/logger.ts';
-import { nodeDisk } from '../../host/node-disk.ts';
 import { systemRandom } from '../../host/random.ts';
-import { removeDirectory } from '../../host/scratch-directory.ts';
 import { type AdoptedFile, DirectoryBuckets } from '../../substrate/buckets/api.ts';
 import { ReadOnlyDirectoryObjects } from '../../substrate/objects/api.ts';
 

@@ -8,7 +8,7 @@
 
 import * as queries from '@aws-sdk/client-timestream-query';
 import * as writes from '@aws-sdk/client-timestream-write';
-import { SerialQueue } from '../../base/serial-queue.ts';
+import { SerialQueue } from '../../base/concurrency/serial-queue.ts';
 import { queryClient, type ServerAddress, writeClient } from '../client.ts';
 import { type AnyCommand, replaceBody } from '../replace-body.ts';
 import { differencesOf, type WholeResult } from './differences.ts';

@@ -8,7 +8,7 @@ import { homedir } from 'node:os';
 import { setTimeout } from 'node:timers/promises';
 import { paginateQuery } from '@aws-sdk/client-timestream-query';
 import { MANAGED_POLICIES } from '../../access/api.ts';
-import { quotedName } from '../../base/sql-quotes.ts';
+import { quotedName } from '../../base/text/sql-quotes.ts';
 import { findServer, queryClient, type ServerAddress } from '../client.ts';
 import { findRunningServer } from '../running-server.ts';
 import type { Candidates, Values } from './candidates.ts';

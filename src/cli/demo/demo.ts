@@ -6,7 +6,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { TimestreamWriteClient } from '@aws-sdk/client-timestream-write';
-import { OWN_COMMAND } from '../../host/own-command.ts';
+import { OWN_COMMAND } from '../../host/process/own-command.ts';
 import { findServer, printTarget, writeClient } from '../client.ts';
 import { ensureDatabase } from '../ensure-database.ts';
 import { CommandError, EXIT, exitWith } from '../exit.ts';

@@ -3,7 +3,7 @@
  * are resolved to names if the catalog still has them.
  */
 import type { LogIndex, TableId } from '../../base/brand.ts';
-import { HIDDEN_COLUMNS } from '../../base/hidden-columns.ts';
+import { HIDDEN_COLUMNS } from '../../base/rows/hidden-columns.ts';
 import type { CatalogState } from '../../catalog/api.ts';
 import { type EntrySummary, MalformedEntry, summarizeEntry } from '../../memory/api.ts';
 import { MetadataDamaged, parseRecord } from '../../substrate/metadata/api.ts';

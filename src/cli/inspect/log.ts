@@ -8,7 +8,7 @@
  */
 import { basename } from 'node:path';
 import type { LogIndex } from '../../base/brand.ts';
-import { METADATA_LOG } from '../../server/data-directory.ts';
+import { METADATA_LOG } from '../../server/storage/data-directory.ts';
 import { LogCorruption, type StoredError, type StoredLog } from '../../substrate/wal/api.ts';
 import { CommandError, EXIT } from '../exit.ts';
 import type { InspectLogFlags } from '../flags.ts';

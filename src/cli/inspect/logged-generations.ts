@@ -4,7 +4,7 @@
  */
 import type { GenerationId, Nanos } from '../../base/brand.ts';
 import { MalformedEntry, summarizeEntry } from '../../memory/api.ts';
-import { METADATA_LOG } from '../../server/data-directory.ts';
+import { METADATA_LOG } from '../../server/storage/data-directory.ts';
 import { LogCorruption, lossOf } from '../../substrate/wal/api.ts';
 import type { StoredDirectory } from './stored-directory.ts';
 

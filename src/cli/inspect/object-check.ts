@@ -5,9 +5,9 @@
 
 import { stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { quotedText } from '../../base/sql-quotes.ts';
+import { quotedText } from '../../base/text/sql-quotes.ts';
 import { type Engine, EngineError, openEngine, readRows } from '../../engine/api.ts';
-import { nodeDisk } from '../../host/node-disk.ts';
+import { nodeDisk } from '../../host/files/node-disk.ts';
 import { fileChecksum } from '../../magnetic/api.ts';
 
 export interface ObjectFooter {

@@ -17,10 +17,10 @@
 import type { Stats } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { type CatalogState, storedFiles } from '../../catalog/api.ts';
-import { isMissing } from '../../host/disk.ts';
-import { nodeDisk } from '../../host/node-disk.ts';
+import { isMissing } from '../../host/files/disk.ts';
+import { nodeDisk } from '../../host/files/node-disk.ts';
 import { fileChecksum, isManifestKey } from '../../magnetic/api.ts';
-import { objectDirOf } from '../../server/data-directory.ts';
+import { objectDirOf } from '../../server/storage/data-directory.ts';
 import { ReadOnlyDirectoryObjects } from '../../substrate/objects/api.ts';
 import type { NamedFile, TileObject } from '../../tiles/api.ts';
 import { CommandError, EXIT } from '../exit.ts';

@@ -7,12 +7,17 @@ import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import type { LogIndex, TableId } from '../../base/brand.ts';
 import { type CatalogState, catalogModel } from '../../catalog/api.ts';
-import { directoryHolder } from '../../host/directory-lock.ts';
-import { type DiskEntry, isMissing } from '../../host/disk.ts';
-import { nodeDisk } from '../../host/node-disk.ts';
-import { systemProcesses } from '../../host/process-table.ts';
+import { directoryHolder } from '../../host/files/directory-lock.ts';
+import { type DiskEntry, isMissing } from '../../host/files/disk.ts';
+import { nodeDisk } from '../../host/files/node-disk.ts';
+import { systemProcesses } from '../../host/process/process-table.ts';
 import { getEvenIfSetAside, type ManifestLost, withAllResident } from '../../magnetic/api.ts';
-import { extentDirOf, logDirOf, METADATA_LOG, objectDirOf } from '../../server/data-directory.ts';
+import {
+  extentDirOf,
+  logDirOf,
+  METADATA_LOG,
+  objectDirOf,
+} from '../../server/storage/data-directory.ts';
 import { MetadataDamaged, readMetadata } from '../../substrate/metadata/api.ts';
 import { ReadOnlyDirectoryObjects } from '../../substrate/objects/api.ts';
 import {

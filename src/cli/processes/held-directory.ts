@@ -2,11 +2,11 @@
  * Locks the parent directory of a group of servers, so that no other command starts servers in it.
  */
 import { systemClock } from '../../host/clock.ts';
-import { lockDirectory } from '../../host/directory-lock.ts';
-import { makeDurableDirectory } from '../../host/disk.ts';
+import { lockDirectory } from '../../host/files/directory-lock.ts';
+import { makeDurableDirectory } from '../../host/files/disk.ts';
+import { nodeDisk } from '../../host/files/node-disk.ts';
 import type { Logger } from '../../host/logger.ts';
-import { nodeDisk } from '../../host/node-disk.ts';
-import { systemProcesses } from '../../host/process-table.ts';
+import { systemProcesses } from '../../host/process/process-table.ts';
 import { systemRandom } from '../../host/random.ts';
 import { systemTimers } from '../../host/timers.ts';
 

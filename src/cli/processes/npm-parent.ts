@@ -11,7 +11,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { basename } from 'node:path';
-import { systemProcesses } from '../../host/process-table.ts';
+import { systemProcesses } from '../../host/process/process-table.ts';
 import type { Timers } from '../../host/timers.ts';
 
 /**

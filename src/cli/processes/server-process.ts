@@ -6,7 +6,7 @@ import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { OPTIONS } from '../../host/config/options.ts';
-import { PROGRAM_DIRECTORY } from '../../host/program-directory.ts';
+import { PROGRAM_DIRECTORY } from '../../host/process/program-directory.ts';
 import type { ServeFlags } from '../started.ts';
 import type { ProcessKind } from './supervised-process.ts';
 

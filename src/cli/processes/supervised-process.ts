@@ -10,7 +10,7 @@ import type { ChildProcess } from 'node:child_process';
 import { closeSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import type { Logger } from '../../host/logger.ts';
 import { systemTimers } from '../../host/timers.ts';
-import { StartFailure } from '../../server/start-failure.ts';
+import { StartFailure } from '../../server/processes/start-failure.ts';
 
 /** How processes of a kind are started, and how to find out that they are ready. */
 export interface ProcessKind {

@@ -3,7 +3,7 @@
  * count of each column, and the sum of each numeric column.
  */
 import type { TimestreamQueryClient } from '@aws-sdk/client-timestream-query';
-import { quotedName } from '../../base/sql-quotes.ts';
+import { quotedName } from '../../base/text/sql-quotes.ts';
 import type { TableName } from '../demo/write.ts';
 import type { ExportManifest } from './export-manifest.ts';
 import { timeLiteral } from './export-slices.ts';

@@ -7,7 +7,7 @@ import {
   MAGNETIC_RETENTION_DAYS_DEFAULT,
   MEMORY_RETENTION_HOURS_DEFAULT,
 } from '../../base/limits/catalog.ts';
-import { quotedName } from '../../base/sql-quotes.ts';
+import { quotedName } from '../../base/text/sql-quotes.ts';
 import {
   DEFAULT_MEASURE_NAME,
   type TableEntry,

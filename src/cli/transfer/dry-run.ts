@@ -4,8 +4,9 @@
  *
  *   batch ─► the server's own decoder and rules ─► conflicts with stored and earlier rows
  */
-import { larger, smaller } from '../../base/arithmetic.ts';
+
 import { ServiceError } from '../../base/errors.ts';
+import { larger, smaller } from '../../base/numbers/arithmetic.ts';
 import { ColumnReader, recordsOf } from '../../codecs/columns/api.ts';
 import { importBatches, type RejectedRow } from '../../import/send/api.ts';
 import { RecordChecker } from '../../ingest/api.ts';

@@ -9,7 +9,7 @@ import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
 import { paginateQuery } from '@aws-sdk/client-timestream-query';
-import { quotedName, quotedText } from '../../base/sql-quotes.ts';
+import { quotedName, quotedText } from '../../base/text/sql-quotes.ts';
 import {
   type ColumnHead,
   distinctNames,

@@ -10,7 +10,7 @@ import type {
   Schema,
 } from '@aws-sdk/client-timestream-write';
 import type { TableTraits } from '../../catalog/api.ts';
-import { replaceFile } from '../../host/replace-file.ts';
+import { replaceFile } from '../../host/files/replace-file.ts';
 import type { FileKind, Mapping } from '../../import/api.ts';
 import type { TableName } from '../demo/write.ts';
 import { CommandError, EXIT } from '../exit.ts';

@@ -3,7 +3,7 @@
  * import that resumes sends them again, which changes nothing.
  */
 import { dirname } from 'node:path';
-import { markersOf } from '../../base/metric-names.ts';
+import { markersOf } from '../../base/rows/metric-names.ts';
 import { CommandError, EXIT } from '../exit.ts';
 import { findExported, isDirectory, readManifest } from './export-manifest.ts';
 import { exportedFile } from './exported-file.ts';

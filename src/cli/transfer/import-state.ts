@@ -7,7 +7,7 @@
  * creation time, so its import starts over.
  */
 import { readFileSync, rmSync } from 'node:fs';
-import { replaceFile } from '../../host/replace-file.ts';
+import { replaceFile } from '../../host/files/replace-file.ts';
 import type { Mapping } from '../../import/api.ts';
 import type { ImportPosition, SourceFile } from '../../import/send/api.ts';
 import type { TableName } from '../demo/write.ts';

@@ -3,7 +3,7 @@
  * keeps them, so that UNDELETE can restore its rows. The next import gives them its own types.
  */
 import type { TimestreamQueryClient } from '@aws-sdk/client-timestream-query';
-import { quotedName } from '../../base/sql-quotes.ts';
+import { quotedName } from '../../base/text/sql-quotes.ts';
 import type { Mapping } from '../../import/api.ts';
 import type { TableName } from '../demo/write.ts';
 import { printable } from '../inspect/text.ts';

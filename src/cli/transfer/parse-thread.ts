@@ -1,7 +1,7 @@
 /** The entry point of a thread that parses blocks of CSV files for an import. */
 import { parentPort } from 'node:worker_threads';
 import { assertDefined } from '../../base/assert.ts';
-import { movable, post } from '../../host/thread-messages.ts';
+import { movable, post } from '../../host/threads/thread-messages.ts';
 import { type Block, type BlockFormat, BlockParser } from '../../import/send/api.ts';
 
 /** The thread responds to each request, in order, with the result of `BlockParser.parse`. */

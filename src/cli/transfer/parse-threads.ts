@@ -4,7 +4,7 @@
  */
 import { availableParallelism } from 'node:os';
 import { Worker } from 'node:worker_threads';
-import { post } from '../../host/thread-messages.ts';
+import { post } from '../../host/threads/thread-messages.ts';
 import {
   type Block,
   type BlockFormat,

@@ -4,8 +4,8 @@
  */
 
 import type { TimestreamWriteClient } from '@aws-sdk/client-timestream-write';
-import { isMarkerTable } from '../../base/metric-names.ts';
-import { quotedName } from '../../base/sql-quotes.ts';
+import { isMarkerTable } from '../../base/rows/metric-names.ts';
+import { quotedName } from '../../base/text/sql-quotes.ts';
 import {
   type DoneRows,
   importBatches,

@@ -1,5 +1,5 @@
 /** Remembers hashes of the keys and values of rows, so that a dry run finds their conflicts. */
-import { hash32 } from '../../base/hash.ts';
+import { hash32 } from '../../base/bytes/hash.ts';
 import { DRY_RUN_ROWS_MAX } from '../../base/limits/batch-load.ts';
 
 type Pairs = readonly (readonly [name: string, value: string])[];

@@ -10,8 +10,8 @@ import {
   UpdateTableCommand,
 } from '@aws-sdk/client-timestream-write';
 import { NAME_LENGTH_MAX } from '../../base/limits/catalog.ts';
-import { tableNameError } from '../../base/names.ts';
-import { quotedName } from '../../base/sql-quotes.ts';
+import { tableNameError } from '../../base/rows/names.ts';
+import { quotedName } from '../../base/text/sql-quotes.ts';
 import type { MeasureType, StoredType } from '../../base/types.ts';
 import type { TableTraits } from '../../catalog/api.ts';
 import {

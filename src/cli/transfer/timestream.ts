@@ -16,7 +16,7 @@ import {
   paginateListTables,
   type TimestreamWriteClient,
 } from '@aws-sdk/client-timestream-write';
-import { replaceFile } from '../../host/replace-file.ts';
+import { replaceFile } from '../../host/files/replace-file.ts';
 import {
   findServer,
   printTarget,

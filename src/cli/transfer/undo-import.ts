@@ -4,7 +4,7 @@
  */
 import type { TimestreamQueryClient } from '@aws-sdk/client-timestream-query';
 import { DescribeBatchLoadTaskCommand } from '@aws-sdk/client-timestream-write';
-import { LOAD_COLUMN_NAME, REPLACED_COLUMN_NAME } from '../../base/hidden-columns.ts';
+import { LOAD_COLUMN_NAME, REPLACED_COLUMN_NAME } from '../../base/rows/hidden-columns.ts';
 import { findServer, printTarget, queryClient, writeClient } from '../client.ts';
 import type { TableName } from '../demo/write.ts';
 import { CommandError, EXIT, exitWith } from '../exit.ts';

@@ -14,7 +14,7 @@ import {
   PutUserPolicyCommand,
   UpdateAccessKeyCommand,
 } from '@aws-sdk/client-iam';
-import { OWN_COMMAND } from '../../host/own-command.ts';
+import { OWN_COMMAND } from '../../host/process/own-command.ts';
 import { CommandError, EXIT } from '../exit.ts';
 import { keyText } from '../export-lines.ts';
 import type { EndpointFlags, UserFlags } from '../flags.ts';

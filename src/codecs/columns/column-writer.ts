@@ -8,7 +8,6 @@
  *   writer.endRow(series, id);                      unless the row is abandoned
  */
 
-import { sumOf } from '../../base/arithmetic.ts';
 import {
   COLUMN_BATCH_COLUMNS_MAX,
   COLUMN_BATCH_NAME_BYTES_MAX,
@@ -20,6 +19,7 @@ import {
   LABEL_BYTES_MAX,
   ROW_BYTES_MAX,
 } from '../../base/limits/write.ts';
+import { sumOf } from '../../base/numbers/arithmetic.ts';
 import type { BuiltRecord } from './built-record.ts';
 import {
   COLUMN_FORMAT_VERSION,

@@ -11,7 +11,7 @@
  * signed number, so a malformed block of 7 bytes makes it loop forever.
  */
 
-import { copyBytes, dataViewOf } from '../../base/byte-ranges.ts';
+import { copyBytes, dataViewOf } from '../../base/bytes/byte-ranges.ts';
 
 const LENGTH_BYTES_MAX = 5;
 /** Tag values from 60 to 63 mean that the literal's length is in the next one to four bytes. */

@@ -9,9 +9,9 @@
  * checks it, and passes single blocks to fzstd. It also verifies the checksum, which fzstd skips.
  */
 import { Decompress } from 'fzstd';
-import { joined } from '../../base/bytes.ts';
+import { joined } from '../../base/bytes/bytes.ts';
+import { XxHash64 } from '../../base/bytes/xxhash64.ts';
 import { ZSTANDARD_WINDOW_BYTES_MAX } from '../../base/limits/formats.ts';
-import { XxHash64 } from '../../base/xxhash64.ts';
 
 const MAGIC = 0xfd2fb528;
 /** The magic number of skippable frames, without its lowest four bits. */

@@ -8,7 +8,7 @@
  * Reading past the end is harmless.
  */
 
-import { dataViewOf } from '../../base/byte-ranges.ts';
+import { dataViewOf } from '../../base/bytes/byte-ranges.ts';
 import {
   BACKSLASH,
   COMMA,

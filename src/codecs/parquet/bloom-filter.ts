@@ -7,7 +7,7 @@
  * differ, and is then halved for as long as it stays selective, by merging neighbouring blocks.
  */
 import { ByteWriter } from 'hyparquet-writer';
-import { xxHash64 } from '../../base/xxhash64.ts';
+import { xxHash64 } from '../../base/bytes/xxhash64.ts';
 
 const SALTS = Int32Array.of(
   0x47b6137b,

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parquetMetadata } from 'hyparquet';
 import { afterAll, expect, test } from 'vitest';
-import { damagedCopies, errorOf } from '../../../test/support/damaged-files.ts';
+import { damagedCopies, errorOf } from '../../../test/support/inputs/damaged-files.ts';
 import { withEngine } from '../../cli/transfer/local-engine.ts';
 import { decodeChunk, ROW_BYTES } from './column-chunk.ts';
 import { unpackDeltas } from './packed-integers.ts';

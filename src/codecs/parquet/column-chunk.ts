@@ -10,7 +10,7 @@
  */
 import type { ColumnMetaData, Encoding } from 'hyparquet';
 import { assert } from '../../base/assert.ts';
-import { Validity, type VectorView } from '../../base/vector-view.ts';
+import { Validity, type VectorView } from '../../base/rows/vector-view.ts';
 import {
   isOneRun,
   uniteBytes,

@@ -12,7 +12,7 @@
 import type { ColumnMetaData } from 'hyparquet';
 import { ByteWriter } from 'hyparquet-writer';
 import { writeRleBitPackedHybrid } from 'hyparquet-writer/src/encoding.js';
-import { sumOf } from '../../base/arithmetic.ts';
+import { sumOf } from '../../base/numbers/arithmetic.ts';
 import { type Encoding, joinPages, type Page } from './join-pages.ts';
 import { boundsOf, type Dictionary, dictionaryOf, type NumberType } from './number-values.ts';
 import { packDeltas, packPlain, packPlanes } from './pack-numbers.ts';

@@ -1,6 +1,6 @@
 /** Reads the end of a Parquet file, where its footer is, with few accesses to the disk. */
-import { dataViewOf } from '../../base/byte-ranges.ts';
-import type { DiskFile } from '../../host/disk.ts';
+import { dataViewOf } from '../../base/bytes/byte-ranges.ts';
+import type { DiskFile } from '../../host/files/disk.ts';
 
 /** Size of the initial read, which usually covers everything that is needed. */
 const TAIL_BYTES = 64 * 1024;

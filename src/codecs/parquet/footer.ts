@@ -10,7 +10,7 @@ import {
 } from 'hyparquet';
 import { ByteWriter } from 'hyparquet-writer';
 import { writeMetadata } from 'hyparquet-writer/src/metadata.js';
-import type { Disk } from '../../host/disk.ts';
+import type { Disk } from '../../host/files/disk.ts';
 import { readTail } from './file-tail.ts';
 
 /** The first and the last bytes of a file. */

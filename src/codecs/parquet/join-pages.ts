@@ -1,7 +1,7 @@
 /** Puts headers before compressed pages, and describes the column chunk that they make up. */
 import { ByteWriter } from 'hyparquet-writer';
 import { writePageHeader } from 'hyparquet-writer/src/datapage.js';
-import { sumOf } from '../../base/arithmetic.ts';
+import { sumOf } from '../../base/numbers/arithmetic.ts';
 
 const HEADER_BYTES_MAX = 32;
 

@@ -8,8 +8,13 @@
 import { readFile } from 'node:fs/promises';
 import { deserializeTCompactProtocol } from 'hyparquet/src/thrift.js';
 import { afterAll, bench, describe } from 'vitest';
+import {
+  heldBy,
+  LAYOUT,
+  openWorkbench,
+  writeObject,
+} from '../../../test/support/components/objects.ts';
 import { CPU_TIME } from '../../../test/support/cpu-time.ts';
-import { heldBy, LAYOUT, openWorkbench, writeObject } from '../../../test/support/objects.ts';
 import { ObjectReader } from '../../magnetic/api.ts';
 import { readPageHeader } from './page-header.ts';
 

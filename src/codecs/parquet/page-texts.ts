@@ -1,7 +1,7 @@
 /** Locates the strings of a column chunk in its pages, and decodes only those that are requested. */
 import { assert } from '../../base/assert.ts';
-import type { Utf8Span } from '../../base/utf8-span.ts';
-import type { EncodedTexts } from '../../base/vector-view.ts';
+import type { Utf8Span } from '../../base/bytes/utf8-span.ts';
+import type { EncodedTexts } from '../../base/rows/vector-view.ts';
 
 /** The number of a string's page, its offset and its length. */
 const SPAN_INTS = 3;

@@ -5,7 +5,7 @@
 import type { CompressionCodec, ParquetType } from 'hyparquet';
 import { CompressionCodecs, ParquetTypes } from 'hyparquet/src/constants.js';
 import { AssertionError, assertDefined } from '../../base/assert.ts';
-import { dataViewOf } from '../../base/byte-ranges.ts';
+import { dataViewOf } from '../../base/bytes/byte-ranges.ts';
 import { isInteger, ThriftReader } from './thrift-reader.ts';
 
 export interface RowGroup {

@@ -8,7 +8,7 @@
  */
 
 import { assert } from '../../base/assert.ts';
-import { instantiate, type WasmExports } from '../../base/webassembly.ts';
+import { instantiate, type WasmExports } from '../../base/bytes/webassembly.ts';
 import { WASM } from './unpack-loops.generated.ts';
 
 interface Loops extends WasmExports {

@@ -1,7 +1,7 @@
 /** Reads written workbooks with our own reader and with read-excel-file. */
 import readWorkbook from 'read-excel-file/universal';
 import { expect, test } from 'vitest';
-import { storeOf } from '../../../test/support/packed-files.ts';
+import { storeOf } from '../../../test/support/inputs/packed-files.ts';
 import { EXCEL_ROWS_MAX } from '../../base/limits/formats.ts';
 import { unpackFile } from '../../import/read/archives/packed-file.ts';
 import type { ColumnHead, TextRow } from '../text/row-text.ts';

@@ -2,7 +2,11 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { type Authority, type KeyPair, newAuthority } from '../../../test/support/certificates.ts';
+import {
+  type Authority,
+  type KeyPair,
+  newAuthority,
+} from '../../../test/support/servers/certificates.ts';
 import { InvalidCertificate, isFor, isTimely, readCertificate } from './certificate.ts';
 
 const DAY_MS = 86_400_000;

@@ -1,7 +1,7 @@
 /** Tests the verifier with AWS's own signer, and with requests in which something is wrong. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { awsSigner } from '../../../test/support/aws-signer.ts';
+import { awsSigner } from '../../../test/support/clients/aws-signer.ts';
 import { SignatureVerifier, type SignedRequest } from './sigv4.ts';
 
 const SECRET = 'wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY';

@@ -1,7 +1,7 @@
 /** Passes requests from a request thread to the main thread, and writes its responses. */
 import { FORWARDED_WHOLE_BYTES_MAX, RESULT_SILENCE_MS_MAX } from '../../base/limits/requests.ts';
-import { closeWhenSilent } from '../../host/silent-socket.ts';
-import { movableCopy } from '../../host/thread-messages.ts';
+import { closeWhenSilent } from '../../host/network/silent-socket.ts';
+import { movableCopy } from '../../host/threads/thread-messages.ts';
 import type { Exchange } from '../exchange.ts';
 import type { HttpRequest } from '../messages.ts';
 import { declaredBytes, readRawBody } from '../read-body.ts';

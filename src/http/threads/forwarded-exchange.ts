@@ -5,7 +5,7 @@
 import { type OutgoingHttpHeader, validateHeaderName, validateHeaderValue } from 'node:http';
 import { Readable, Writable } from 'node:stream';
 import { FORWARDED_WINDOW_BYTES } from '../../base/limits/requests.ts';
-import { movableCopy } from '../../host/thread-messages.ts';
+import { movableCopy } from '../../host/threads/thread-messages.ts';
 import type { Dispatcher } from '../dispatcher.ts';
 import type { ClientSocket, HttpRequest, HttpResponse, ResponseHeaders } from '../messages.ts';
 import type {

@@ -3,7 +3,7 @@
  * and tables of which nobody can know what they say, which are to become a question.
  */
 import { describe, expect, test } from 'vitest';
-import { readTable } from '../../../test/support/read-table.ts';
+import { readTable } from '../../../test/support/components/read-table.ts';
 import { decoderOf } from '../../codecs/text/code-page.ts';
 import type { MappingHints } from '../infer/guess-mapping.ts';
 import { RecordBuilder } from '../send/record-builder.ts';

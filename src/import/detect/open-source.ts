@@ -8,7 +8,7 @@
  * one of them.
  */
 
-import { joined } from '../../base/bytes.ts';
+import { joined } from '../../base/bytes/bytes.ts';
 import { TextDecoding } from '../../codecs/text/api.ts';
 import { isPacked } from '../read/archives/packed-file.ts';
 import { FileError, type FileStore } from '../read/file-store.ts';

@@ -1,6 +1,6 @@
 /** Headers, annotations, wide tables and partitions, from the bytes of a file to its records. */
 import { describe, expect, test } from 'vitest';
-import { storeOf, zipOf } from '../../../test/support/packed-files.ts';
+import { storeOf, zipOf } from '../../../test/support/inputs/packed-files.ts';
 import { TextDecoding } from '../../codecs/text/text-encoding.ts';
 import type { Mapping } from '../infer/mapping.ts';
 import { readRows } from '../read/read-file.ts';

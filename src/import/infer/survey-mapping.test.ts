@@ -1,6 +1,6 @@
 /** What becomes of a column, on whose authority, and what is reported about dropped cells. */
 import { describe, expect, test } from 'vitest';
-import { storeOf, workbookFiles, zipOf } from '../../../test/support/packed-files.ts';
+import { storeOf, workbookFiles, zipOf } from '../../../test/support/inputs/packed-files.ts';
 import { seededRandom } from '../../../test/support/seeded-random.ts';
 import { testSeed } from '../../../test/support/test-seed.ts';
 import { recordsOf } from '../../codecs/columns/api.ts';

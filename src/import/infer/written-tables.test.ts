@@ -4,7 +4,7 @@
  */
 import { expect, test } from 'vitest';
 import { testSetting } from '../../../test/harness/environment.ts';
-import { readTable } from '../../../test/support/read-table.ts';
+import { readTable } from '../../../test/support/components/read-table.ts';
 import { seededRandom } from '../../../test/support/seeded-random.ts';
 import { testSeed } from '../../../test/support/test-seed.ts';
 import { csvLine } from '../../codecs/text/row-text.ts';

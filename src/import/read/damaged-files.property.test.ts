@@ -2,14 +2,14 @@
 import { gzipSync } from 'node:zlib';
 import { TextReader, Uint8ArrayWriter, ZipWriter } from '@zip.js/zip.js';
 import { describe, expect, test } from 'vitest';
-import { damagedCopies, errorOf } from '../../../test/support/damaged-files.ts';
+import { damagedCopies, errorOf } from '../../../test/support/inputs/damaged-files.ts';
 import {
   storeOf,
   surveyOf,
   workbookFiles,
   zipOf,
   zstandardOf,
-} from '../../../test/support/packed-files.ts';
+} from '../../../test/support/inputs/packed-files.ts';
 import { FileError } from '../send/api.ts';
 import { unpackFile } from './archives/packed-file.ts';
 

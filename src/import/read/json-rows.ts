@@ -10,13 +10,14 @@
  * Commas, array brackets and comments between objects are ignored. Numbers keep all their digits.
  * The types of the values are reported as declarations (cell-types.ts).
  */
-import { type JsonBuilder, readJsonAs } from '../../base/json-reader.ts';
+
 import {
   JSON_COLUMNS_MAX,
   JSON_KEY_CHARS_MAX,
   JSON_OBJECT_CHARS_MAX,
   JSON_ROW_DEPTH_MAX,
 } from '../../base/limits/formats.ts';
+import { type JsonBuilder, readJsonAs } from '../../base/text/json-reader.ts';
 import { RescanBudget, Utf8Chunks } from '../../codecs/text/api.ts';
 import { CellTypes } from '../infer/cell-types.ts';
 import { endOfObject } from './json-object-end.ts';

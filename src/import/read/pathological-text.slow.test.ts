@@ -1,6 +1,6 @@
 /** Inputs for which a reader that is not linear would run for hours, or would run out of memory. */
 import { describe, expect, test } from 'vitest';
-import { surveyOf } from '../../../test/support/packed-files.ts';
+import { surveyOf } from '../../../test/support/inputs/packed-files.ts';
 import { distinctNames } from '../../codecs/text/row-text.ts';
 import { CsvRows } from './csv-rows.ts';
 import { JsonRows } from './json-rows.ts';

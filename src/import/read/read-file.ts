@@ -1,6 +1,6 @@
 /** Reads an import file as bytes, text or rows, decompressing it if necessary. */
 
-import { joined } from '../../base/bytes.ts';
+import { joined } from '../../base/bytes/bytes.ts';
 import { PACKED_PARQUET_BYTES_MAX, ROW_BATCH_CELLS } from '../../base/limits/formats.ts';
 import type { TextDecoding } from '../../codecs/text/api.ts';
 import { AmbiguousLines } from '../detect/ambiguous-lines.ts';

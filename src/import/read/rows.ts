@@ -8,7 +8,7 @@
  */
 import type { StoredType } from '../../base/types.ts';
 
-export type { StoredFile } from '../../base/bytes.ts';
+export type { StoredFile } from '../../base/bytes/bytes.ts';
 
 export interface SourceRow {
   /** The 1-based line on which the row starts. */

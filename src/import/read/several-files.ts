@@ -1,7 +1,7 @@
 /**
  * Distinguishes the series of files that have no identifying column, such as those of data loggers.
  */
-import { hash32 } from '../../base/hash.ts';
+import { hash32 } from '../../base/bytes/hash.ts';
 import type { BuiltRecord } from '../../codecs/columns/api.ts';
 import { locationOf, type SourceFile } from '../detect/source-file.ts';
 

@@ -7,7 +7,7 @@
  * row. At the first declined block, the caller continues with the sequential reader.
  */
 import { assertDefined } from '../../base/assert.ts';
-import { joined } from '../../base/bytes.ts';
+import { joined } from '../../base/bytes/bytes.ts';
 import { TextDecoding } from '../../codecs/text/api.ts';
 import { locationOf, type SourceFile } from '../detect/source-file.ts';
 import type { Mapping } from '../infer/mapping.ts';

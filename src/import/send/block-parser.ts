@@ -9,11 +9,11 @@
  *   a row without a valid time                    it may be a header, a footer or another table
  *   a time in the repeated DST hour               the preceding rows decide which one it is
  */
-import { BytesCache } from '../../base/bytes-cache.ts';
-import { CacheBudget } from '../../base/cache-budget.ts';
-import { parseDouble, readShortDouble } from '../../base/double-text.ts';
-import { parseInt64 } from '../../base/int64.ts';
+import { BytesCache } from '../../base/bytes/bytes-cache.ts';
+import { CacheBudget } from '../../base/collections/cache-budget.ts';
 import { LABEL_BYTES_MAX } from '../../base/limits/write.ts';
+import { parseDouble, readShortDouble } from '../../base/numbers/double-text.ts';
+import { parseInt64 } from '../../base/numbers/int64.ts';
 import type { ColumnBatch, EncodedSeries } from '../../codecs/columns/api.ts';
 import { CsvReader } from '../../codecs/csv/api.ts';
 import { type CsvLayout, plainCell } from '../detect/csv-layout.ts';

@@ -6,7 +6,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { scaled } from '../../../test/harness/scale.ts';
-import { storeOf } from '../../../test/support/packed-files.ts';
+import { storeOf } from '../../../test/support/inputs/packed-files.ts';
 import { testSeed } from '../../../test/support/test-seed.ts';
 import { recordsOf } from '../../codecs/columns/column-reader.ts';
 import { openSources, surveyFiles, surveyMapping } from './api.ts';

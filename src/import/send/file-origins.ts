@@ -10,10 +10,11 @@
  * extended. Any other one is known by its name and a count, as in all rows without a record. It may
  * be a corrected file, so it skips only the counts of files whose first two rows both differ.
  */
-import { larger, smaller } from '../../base/arithmetic.ts';
-import { hash32 } from '../../base/hash.ts';
-import { SOURCE_COLUMN_NAME } from '../../base/hidden-columns.ts';
-import { quotedName } from '../../base/sql-quotes.ts';
+
+import { hash32 } from '../../base/bytes/hash.ts';
+import { larger, smaller } from '../../base/numbers/arithmetic.ts';
+import { SOURCE_COLUMN_NAME } from '../../base/rows/hidden-columns.ts';
+import { quotedName } from '../../base/text/sql-quotes.ts';
 import { ColumnReader, type FileOrigin } from '../../codecs/columns/api.ts';
 import { locationOf, type SourceFile } from '../detect/source-file.ts';
 import type { Mapping } from '../infer/mapping.ts';

@@ -2,7 +2,7 @@
  * Sends column batches with LoadColumns. Transient failures are retried, and each permanently
  * rejected record is reported with its reason.
  */
-import { joined } from '../../base/bytes.ts';
+import { joined } from '../../base/bytes/bytes.ts';
 import type { ColumnBatch } from '../../codecs/columns/api.ts';
 
 /** The outcome of a send. Records that are neither duplicates nor rejected are new rows. */

@@ -5,7 +5,7 @@
  */
 import { expect, test } from 'vitest';
 import { scaled } from '../../../test/harness/scale.ts';
-import { storeOf } from '../../../test/support/packed-files.ts';
+import { storeOf } from '../../../test/support/inputs/packed-files.ts';
 import { seededRandom } from '../../../test/support/seeded-random.ts';
 import { testSeed } from '../../../test/support/test-seed.ts';
 import { recordsOf } from '../../codecs/columns/column-reader.ts';

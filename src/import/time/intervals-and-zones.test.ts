@@ -1,6 +1,6 @@
 /** Rows whose time is an interval, has its zone in another column, or is before 1970. */
 import { describe, expect, test } from 'vitest';
-import { readTable } from '../../../test/support/read-table.ts';
+import { readTable } from '../../../test/support/components/read-table.ts';
 import { UTC } from '../../base/time/time-zone.ts';
 import { LinePoints } from '../read/line-points.ts';
 import type { TimeHints } from './guess-time.ts';

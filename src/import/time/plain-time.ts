@@ -6,7 +6,7 @@
  *
  * It declines anything else, including invalid and ambiguous times, which RowTimes then handles.
  */
-import { multiplyInt64, parseInt64 } from '../../base/int64.ts';
+import { multiplyInt64, parseInt64 } from '../../base/numbers/int64.ts';
 import type { TimeZone } from '../../base/time/time-zone.ts';
 import type { ValueColumn } from '../../codecs/columns/api.ts';
 import type { TimeColumn } from './time-mapping.ts';

@@ -2,7 +2,7 @@
  * Times of rows in the ways of loggers, spreadsheets and weather services, or questions about them.
  */
 import { expect, test } from 'vitest';
-import { readTable } from '../../../test/support/read-table.ts';
+import { readTable } from '../../../test/support/components/read-table.ts';
 import type { MappingHints } from '../infer/guess-mapping.ts';
 
 /** The times of the rows, or what the question is about. */

@@ -7,12 +7,13 @@
  *
  * A producer fills `batch` and calls add(). It has to wait for capacity when the writer is busy.
  */
-import { fromBigInt } from '../../base/int64.ts';
+
 import {
   BATCHES_IN_FLIGHT_MAX,
   BATCHES_OPEN_MAX,
   BYTES_IN_FLIGHT_MAX,
 } from '../../base/limits/write.ts';
+import { fromBigInt } from '../../base/numbers/int64.ts';
 import type { MeasureShape } from './measure-shape.ts';
 import { RecordBatch, type WriteSettings } from './record-batch.ts';
 import type { Series } from './series.ts';

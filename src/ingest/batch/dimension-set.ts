@@ -2,7 +2,7 @@
  * Dimensions that a request spells apart from the measure name, as WriteRecords and CSV files do.
  * A decoder caches the set, which keeps the series that have these dimensions.
  */
-import type { CacheAccount } from '../../base/cache-budget.ts';
+import type { CacheAccount } from '../../base/collections/cache-budget.ts';
 import { packStrings } from './packed-strings.ts';
 import { Series, SeriesForm } from './series.ts';
 

@@ -3,7 +3,7 @@
  * byte 0xff, which UTF-8 never has. The list then takes 16 bytes of heap plus its text, instead of
  * an array and an object for each string, and two lists can be compared or joined as strings.
  */
-import { copyBytes } from '../../base/byte-ranges.ts';
+import { copyBytes } from '../../base/bytes/byte-ranges.ts';
 import { TextList } from '../../memory/api.ts';
 
 const END = 0xff;

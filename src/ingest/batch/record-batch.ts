@@ -48,7 +48,10 @@ export class WriteSettings {
   isLoad = false;
   /** The id of the import or batch load that the records belong to; empty if there is none. */
   load = '';
-  /** Whether `load` is the run of an INSERT, which must not have ended (catalog/inserts.ts). */
+  /**
+   * Whether `load` is the run of an INSERT, which must not have ended
+   * (catalog/transactions/inserts.ts).
+   */
   isInsert = false;
   /**
    * The caller wants exact per-record outcomes: late records that lose by the version rule are

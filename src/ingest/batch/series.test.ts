@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
-import { writeLines } from '../../../test/support/line-reader.ts';
-import { newIngest } from '../../../test/support/new-ingest.ts';
+import { writeLines } from '../../../test/support/components/line-reader.ts';
+import { newIngest } from '../../../test/support/components/new-ingest.ts';
 import { SeriesHasher, spaceOf } from '../../memory/api.ts';
 import { unpackBytes } from './packed-strings.ts';
 import { Series } from './series.ts';

@@ -6,10 +6,10 @@
  *     Series       dimension values, packed           its coordinate, and its id in a generation
  */
 import type { GenerationId } from '../../base/brand.ts';
-import type { CacheAccount } from '../../base/cache-budget.ts';
-import { SLOT_DIMENSION } from '../../base/names.ts';
+import type { CacheAccount } from '../../base/collections/cache-budget.ts';
+import { SLOT_DIMENSION } from '../../base/rows/names.ts';
 import { dimensionNameError, measureNameError, type Rules, utf8Length } from '../../catalog/api.ts';
-import { seriesCaches } from '../../host/series-cache-limits.ts';
+import { seriesCaches } from '../../host/memory/series-cache-limits.ts';
 import type { SeriesHasher } from '../../memory/api.ts';
 import { packStrings, unpackStrings } from './packed-strings.ts';
 

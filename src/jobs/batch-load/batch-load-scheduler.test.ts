@@ -1,9 +1,13 @@
 /** Batch load tasks from the request to stored rows and reports, without a process of its own. */
 import { Registry } from 'prom-client';
 import { beforeEach, describe, expect, test } from 'vitest';
-import { FaultyDisk } from '../../../test/support/faulty-disk.ts';
-import { OWNER, START_MS } from '../../../test/support/new-catalog.ts';
-import { CONTEXT, type IngestWorld, newIngest } from '../../../test/support/new-ingest.ts';
+import { OWNER, START_MS } from '../../../test/support/components/new-catalog.ts';
+import {
+  CONTEXT,
+  type IngestWorld,
+  newIngest,
+} from '../../../test/support/components/new-ingest.ts';
+import { FaultyDisk } from '../../../test/support/faults/faulty-disk.ts';
 import { seededRandom } from '../../../test/support/seeded-random.ts';
 import type { OperationDeps } from '../../api/timestream/operation.ts';
 import { OPERATIONS } from '../../api/timestream/operations/table.ts';

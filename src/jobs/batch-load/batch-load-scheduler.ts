@@ -9,7 +9,7 @@
 import { BATCH_LOADS_AT_ONCE_MAX } from '../../base/limits/batch-load.ts';
 import type { AccountCatalog, BatchLoadEntry, Catalog } from '../../catalog/api.ts';
 import type { Logger } from '../../host/logger.ts';
-import type { Registry } from '../../host/metrics.ts';
+import type { Registry } from '../../host/metrics/metrics.ts';
 import type { BucketsOf } from '../../substrate/buckets/api.ts';
 import { JobRunner } from '../job-runner.ts';
 import { type BatchLoadCounter, batchLoadCounter } from '../metrics.ts';

@@ -4,7 +4,7 @@
  * Ingest fails a whole write for some errors of a single record, such as an invalid name. Those are
  * checked here, once per series and per set of present values, and reject only their rows.
  */
-import type { BytesCache } from '../../base/bytes-cache.ts';
+import type { BytesCache } from '../../base/bytes/bytes-cache.ts';
 import type { BatchColumn, ColumnReader } from '../../codecs/columns/api.ts';
 import { nextTurn } from '../../host/timers.ts';
 import { type BatchWriter, type RecordBatch, Series, typeCode } from '../../ingest/api.ts';

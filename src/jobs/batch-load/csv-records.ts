@@ -9,15 +9,15 @@
  * quotes the first such value.
  */
 
-import { sumOf } from '../../base/arithmetic.ts';
-import { BytesCache } from '../../base/bytes-cache.ts';
-import { parseDouble, readShortDouble } from '../../base/double-text.ts';
-import { multiplyInt64, parseInt64 } from '../../base/int64.ts';
+import { BytesCache } from '../../base/bytes/bytes-cache.ts';
 import { BATCH_LOAD_QUOTED_CHARS_MAX } from '../../base/limits/batch-load.ts';
 import { MEASURE_VALUE_BYTES_MAX, SERIES_BYTES_MAX } from '../../base/limits/write.ts';
+import { sumOf } from '../../base/numbers/arithmetic.ts';
+import { parseDouble, readShortDouble } from '../../base/numbers/double-text.ts';
+import { multiplyInt64, parseInt64 } from '../../base/numbers/int64.ts';
 import { measureNameError } from '../../catalog/api.ts';
 import type { CsvReader } from '../../codecs/csv/api.ts';
-import { seriesCaches } from '../../host/series-cache-limits.ts';
+import { seriesCaches } from '../../host/memory/series-cache-limits.ts';
 import { nextTurn } from '../../host/timers.ts';
 import { readTime, UTC } from '../../import/api.ts';
 import {

@@ -3,11 +3,11 @@
  * rejected before any of its rows is stored. Timestamps follow the rules of WriteRecords.
  */
 
-import { BytesCache } from '../../base/bytes-cache.ts';
+import { BytesCache } from '../../base/bytes/bytes-cache.ts';
+import { KeyedQueue } from '../../base/concurrency/serial-queue.ts';
 import { validation } from '../../base/errors.ts';
-import { KeyedQueue } from '../../base/serial-queue.ts';
 import { type ColumnBatch, ColumnReader, readPositions } from '../../codecs/columns/api.ts';
-import { seriesCaches } from '../../host/series-cache-limits.ts';
+import { seriesCaches } from '../../host/memory/series-cache-limits.ts';
 import { nextTurn } from '../../host/timers.ts';
 import { chargeSeries, type Ingest, type Series } from '../../ingest/api.ts';
 import { ColumnRecords, seriesOf } from './column-records.ts';

@@ -2,8 +2,9 @@
  * Creates the writer of a batch load, an import or an INSERT. Its batches are retried, and wait
  * while the memory store is full. Clients have priority: a load leaves part of the memory to them.
  */
+
+import { SerialQueue } from '../../base/concurrency/serial-queue.ts';
 import { isTransient, ServiceError } from '../../base/errors.ts';
-import { SerialQueue } from '../../base/serial-queue.ts';
 import type { Backoff } from '../../host/backoff.ts';
 import {
   BatchWriter,

@@ -6,11 +6,11 @@
  * times: once the clock has stayed behind them for a few minutes, it follows the clock again.
  */
 import { assertDefined } from '../../base/assert.ts';
+import { PersistentMap } from '../../base/collections/persistent-map.ts';
+import { PriorityQueue } from '../../base/collections/priority-queue.ts';
 import { SCHEDULED_RUNS_MISSED_MAX } from '../../base/limits/catalog.ts';
 import { CLOCK_BEHIND_WAIT_MS_MAX, CLOCK_STEP_MS_MAX } from '../../base/limits/time.ts';
-import { PersistentMap } from '../../base/persistent-map.ts';
-import { PriorityQueue } from '../../base/priority-queue.ts';
-import { nextRun, parseSchedule, type Schedule } from '../../base/schedule.ts';
+import { nextRun, parseSchedule, type Schedule } from '../../base/time/schedule.ts';
 import type { Catalog, ScheduledQueryEntry } from '../../catalog/api.ts';
 import type { Clock } from '../../host/clock.ts';
 

@@ -3,9 +3,9 @@
  * not keep the other bins from being stored.
  */
 
-import { overlaps, withoutAll } from '../../base/intervals.ts';
 import { FAILING_BINS_MAX } from '../../base/limits/views.ts';
-import type { MsRange } from '../../base/ms-ranges.ts';
+import { overlaps, withoutAll } from '../../base/numbers/intervals.ts';
+import type { MsRange } from '../../base/time/ms-ranges.ts';
 import { binAt, binsAround, type ViewBins } from '../../catalog/api.ts';
 
 export class FailingBins {

@@ -2,7 +2,12 @@
 import { setImmediate } from 'node:timers/promises';
 import { Registry } from 'prom-client';
 import { beforeEach, describe, expect, test, vi } from 'vitest';
-import { ACCOUNT, newCatalog, OWNER, START_MS } from '../../../test/support/new-catalog.ts';
+import {
+  ACCOUNT,
+  newCatalog,
+  OWNER,
+  START_MS,
+} from '../../../test/support/components/new-catalog.ts';
 import { seededRandom } from '../../../test/support/seeded-random.ts';
 import { ServiceError } from '../../base/errors.ts';
 import { SCHEDULED_RUN_TRIES_MAX, SCHEDULED_RUNS_MISSED_MAX } from '../../base/limits/catalog.ts';

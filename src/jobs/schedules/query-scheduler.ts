@@ -12,16 +12,17 @@
  *
  * Refreshes of materialized views are run like one further query, which is due while any is stale.
  */
+
+import { Shares } from '../../base/concurrency/shares.ts';
 import { ServiceError } from '../../base/errors.ts';
 import {
   SCHEDULED_RUN_TRIES_MAX,
   SCHEDULED_RUNS_AT_ONCE_MIN,
   SCHEDULED_RUNS_WAITING_MAX,
 } from '../../base/limits/catalog.ts';
-import { Shares } from '../../base/shares.ts';
 import type { ScheduledQueryEntry } from '../../catalog/api.ts';
 import type { Logger } from '../../host/logger.ts';
-import type { Registry } from '../../host/metrics.ts';
+import type { Registry } from '../../host/metrics/metrics.ts';
 import type { Timers } from '../../host/timers.ts';
 import { JobRunner } from '../job-runner.ts';
 import {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { MsRange } from '../../base/ms-ranges.ts';
+import type { MsRange } from '../../base/time/ms-ranges.ts';
 import { lastRefreshed } from './refresh-steps.ts';
 
 /** A table with one object for each of its first milliseconds. */

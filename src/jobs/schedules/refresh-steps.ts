@@ -1,7 +1,8 @@
 /** Decides how many of a view's pending bins one refresh takes. Pure. */
-import { sumOf } from '../../base/arithmetic.ts';
+
 import { REFRESH_ROWS_MAX, REFRESH_WORKERS_MAX } from '../../base/limits/views.ts';
-import type { MsRange } from '../../base/ms-ranges.ts';
+import { sumOf } from '../../base/numbers/arithmetic.ts';
+import type { MsRange } from '../../base/time/ms-ranges.ts';
 
 /** Returns the objects and manifests of a table that have rows in a range of time. */
 type SpansIn = (range: MsRange) => readonly { readonly range: MsRange; readonly rows: number }[];

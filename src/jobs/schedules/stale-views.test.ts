@@ -3,7 +3,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { Database } from '../../../test/differential/database.ts';
 import { ServiceError } from '../../base/errors.ts';
 import { createLogger } from '../../host/logger.ts';
-import { createRegistry } from '../../host/metrics.ts';
+import { createRegistry } from '../../host/metrics/metrics.ts';
 import { StaleViews } from './stale-views.ts';
 import { needsRefresh } from './view-refresh.ts';
 

@@ -4,8 +4,8 @@
  */
 import type { TableId } from '../../base/brand.ts';
 import { ServiceError } from '../../base/errors.ts';
-import { overlaps } from '../../base/intervals.ts';
-import type { MsRange } from '../../base/ms-ranges.ts';
+import { overlaps } from '../../base/numbers/intervals.ts';
+import type { MsRange } from '../../base/time/ms-ranges.ts';
 import {
   binsToReopen,
   type CatalogChange,
@@ -17,7 +17,7 @@ import {
   pendingBins,
 } from '../../catalog/api.ts';
 import type { Logger } from '../../host/logger.ts';
-import type { Registry } from '../../host/metrics.ts';
+import type { Registry } from '../../host/metrics/metrics.ts';
 import { type ViewMetrics, viewMetrics } from '../metrics.ts';
 import { FailingBins } from './failing-bins.ts';
 import { needsRefresh, refreshView, type ViewRefreshDeps } from './view-refresh.ts';

@@ -8,7 +8,7 @@
  * the claim makes them stale again, and only the latest claim can commit. A refresh that fails or
  * is overtaken at any step therefore changes nothing.
  */
-import type { MsRange } from '../../base/ms-ranges.ts';
+import type { MsRange } from '../../base/time/ms-ranges.ts';
 import {
   binCount,
   binsAround,

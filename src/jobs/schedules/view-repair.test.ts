@@ -3,7 +3,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { Database } from '../../../test/differential/database.ts';
 import { binsToReopen, type MaterializedView, type TileRecord } from '../../catalog/api.ts';
 import { createLogger } from '../../host/logger.ts';
-import { createRegistry } from '../../host/metrics.ts';
+import { createRegistry } from '../../host/metrics/metrics.ts';
 import { StaleViews } from './stale-views.ts';
 
 const BIN_MS = 300 * 86_400_000;

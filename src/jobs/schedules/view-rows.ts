@@ -1,12 +1,12 @@
 /** Reads bins of a materialized view as a query sees them, in order to write them as files. */
 import { deserialize } from 'node:v8';
-import { sumOf } from '../../base/arithmetic.ts';
 import { assertDefined } from '../../base/assert.ts';
 import type { Caller, CreatorOf } from '../../base/caller.ts';
-import type { DownsampledSeries } from '../../base/downsampling.ts';
 import { REFRESH_ROWS_MAX } from '../../base/limits/views.ts';
-import type { MsRange } from '../../base/ms-ranges.ts';
-import { quotedName } from '../../base/sql-quotes.ts';
+import { sumOf } from '../../base/numbers/arithmetic.ts';
+import type { DownsampledSeries } from '../../base/rows/downsampling.ts';
+import { quotedName } from '../../base/text/sql-quotes.ts';
+import type { MsRange } from '../../base/time/ms-ranges.ts';
 import {
   binCount,
   type Catalog,

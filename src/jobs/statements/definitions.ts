@@ -4,7 +4,7 @@
  *
  * A new table must not be visible without its columns and comments, even after a crash, or a retry
  * with IF NOT EXISTS would accept it. It is therefore created like the restore of an empty table
- * (catalog/decide-table-restore.ts): hidden, and then given its name by one record.
+ * (catalog/tables/decide-table-restore.ts): hidden, and then given its name by one record.
  */
 import { assertNever } from '../../base/assert.ts';
 import { databaseResource, tableResource } from '../../base/caller.ts';

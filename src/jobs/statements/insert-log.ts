@@ -1,6 +1,7 @@
 /**
- * Records the steps of INSERT runs in the metadata log (catalog/inserts.ts). Each step is decided
- * against the state to which its record is appended, so a run is never both committed and aborted.
+ * Records the steps of INSERT runs in the metadata log (catalog/transactions/inserts.ts). Each step
+ * is decided against the state to which its record is appended, so a run is never both committed
+ * and aborted.
  */
 import { ServiceError } from '../../base/errors.ts';
 import { INSERT_UNDONE_MEASURES_MAX } from '../../base/limits/batch-load.ts';

@@ -8,8 +8,8 @@
 import { tableResource } from '../../base/caller.ts';
 import { ServiceError } from '../../base/errors.ts';
 import { INSERT_ABANDONED_MS } from '../../base/limits/batch-load.ts';
-import type { MsRange } from '../../base/ms-ranges.ts';
-import { quotedName } from '../../base/sql-quotes.ts';
+import { quotedName } from '../../base/text/sql-quotes.ts';
+import type { MsRange } from '../../base/time/ms-ranges.ts';
 import type { OpenInsert, TableEntry } from '../../catalog/api.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
 import type { Clock } from '../../host/clock.ts';

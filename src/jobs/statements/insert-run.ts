@@ -10,7 +10,7 @@
 
 import { ServiceError, validation } from '../../base/errors.ts';
 import { INSERT_RETRY_MS_MAX, INSERT_UNDONE_MEASURES_MAX } from '../../base/limits/batch-load.ts';
-import { type MsRange, msRangeOf } from '../../base/ms-ranges.ts';
+import { type MsRange, msRangeOf } from '../../base/time/ms-ranges.ts';
 import { withListAdvice } from '../../base/time/time-names.ts';
 import { DEFAULT_MEASURE_NAME, openInsert, type TableEntry } from '../../catalog/api.ts';
 import { Backoff } from '../../host/backoff.ts';

@@ -1,7 +1,7 @@
 /** Runs the statements by which the server counts or removes the rows of one INSERT. */
 import type { CreatorOf } from '../../base/caller.ts';
-import { LOAD_COLUMN_NAME } from '../../base/hidden-columns.ts';
-import type { MsRange } from '../../base/ms-ranges.ts';
+import { LOAD_COLUMN_NAME } from '../../base/rows/hidden-columns.ts';
+import type { MsRange } from '../../base/time/ms-ranges.ts';
 import type { Catalog, TableEntry } from '../../catalog/api.ts';
 import { inRange, type QueryService, qualifiedName } from '../../query/execute/api.ts';
 import { pagesOf } from '../server-step.ts';

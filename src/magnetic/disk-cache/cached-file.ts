@@ -9,18 +9,24 @@
  * Holes and torn writes then fail like any other damage, and are fetched.
  */
 import { crc32 } from 'node:zlib';
-import { allEnded } from '../../base/all-ended.ts';
-import { sumOf } from '../../base/arithmetic.ts';
-import { covers, type Interval, overlaps, unionOf, withoutAll } from '../../base/intervals.ts';
+import { allEnded } from '../../base/concurrency/all-ended.ts';
+import type { SerialQueue } from '../../base/concurrency/serial-queue.ts';
 import { RANGE_BYTES_MAX } from '../../base/limits/range-reads.ts';
-import type { SerialQueue } from '../../base/serial-queue.ts';
-import { type Disk, type DiskFile, ifMissing, readRange } from '../../host/disk.ts';
-import { fileStamp } from '../../host/file-stamp.ts';
+import { sumOf } from '../../base/numbers/arithmetic.ts';
+import {
+  covers,
+  type Interval,
+  overlaps,
+  unionOf,
+  withoutAll,
+} from '../../base/numbers/intervals.ts';
+import { type Disk, type DiskFile, ifMissing, readRange } from '../../host/files/disk.ts';
+import { fileStamp } from '../../host/files/file-stamp.ts';
 import type { CheckedRange } from '../../tiles/api.ts';
+import type { ObjectState, StoredFile } from '../collection/object-checks.ts';
+import { blocksOf, tailRanges } from '../format/object-tail.ts';
 import type { MagneticMetrics } from '../metrics.ts';
-import type { ObjectState, StoredFile } from '../object-checks.ts';
-import { type ObjectParts, PartSet } from '../object-parts.ts';
-import { blocksOf, tailRanges } from '../object-tail.ts';
+import { type ObjectParts, PartSet } from '../read/object-parts.ts';
 import { planRequests } from './plan-requests.ts';
 import { RangeRead, type ReadScheduler } from './read-scheduler.ts';
 import type { Requester } from './requester.ts';

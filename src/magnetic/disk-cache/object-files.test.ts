@@ -9,21 +9,21 @@ import {
   summaryOf,
   type Workbench,
   writeObject,
-} from '../../../test/support/objects.ts';
-import { sumOf } from '../../base/arithmetic.ts';
+} from '../../../test/support/components/objects.ts';
+import { sumOf } from '../../base/numbers/arithmetic.ts';
 import { ALL_TIMES } from '../../base/types.ts';
 import { systemClock } from '../../host/clock.ts';
-import { nodeDisk } from '../../host/node-disk.ts';
+import { nodeDisk } from '../../host/files/node-disk.ts';
 import { nextTurn, systemTimers } from '../../host/timers.ts';
 import { InMemoryObjects } from '../../substrate/objects/api.ts';
+import { fetchBy } from '../cache/object-pins.ts';
+import { ObjectChecks, type StoredFile } from '../collection/object-checks.ts';
+import { objectColumn } from '../format/object-layout.ts';
+import { addTail } from '../format/object-tail.ts';
 import { magneticMetrics } from '../metrics.ts';
-import { ObjectChecks, type StoredFile } from '../object-checks.ts';
-import { objectColumn } from '../object-layout.ts';
-import type { ObjectParts } from '../object-parts.ts';
-import { fetchBy } from '../object-pins.ts';
-import { ObjectReader } from '../object-reader.ts';
-import { addTail } from '../object-tail.ts';
-import { readSummary } from '../read-summary.ts';
+import type { ObjectParts } from '../read/object-parts.ts';
+import { ObjectReader } from '../read/object-reader.ts';
+import { readSummary } from '../summary/read-summary.ts';
 import { ObjectFiles } from './object-files.ts';
 import { ReadCancelled, Requester } from './requester.ts';
 

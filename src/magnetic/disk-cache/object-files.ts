@@ -9,16 +9,16 @@
  * exceed the limit. Readers keep that excess small: they pin many objects at once only if fits()
  * says so, and otherwise one at a time.
  */
-import { allEnded } from '../../base/all-ended.ts';
-import type { Interval } from '../../base/intervals.ts';
+import { allEnded } from '../../base/concurrency/all-ended.ts';
+import { SerialQueue } from '../../base/concurrency/serial-queue.ts';
 import { WHOLE_OBJECT_BYTES_MAX } from '../../base/limits/range-reads.ts';
-import { SerialQueue } from '../../base/serial-queue.ts';
-import { type Disk, removeIfThere } from '../../host/disk.ts';
+import type { Interval } from '../../base/numbers/intervals.ts';
+import { type Disk, removeIfThere } from '../../host/files/disk.ts';
 import type { Logger } from '../../host/logger.ts';
+import type { FileRead, ObjectPin } from '../cache/object-pins.ts';
+import type { ObjectChecks, StoredFile } from '../collection/object-checks.ts';
 import type { MagneticMetrics } from '../metrics.ts';
-import type { ObjectChecks, StoredFile } from '../object-checks.ts';
-import type { ObjectParts } from '../object-parts.ts';
-import type { FileRead, ObjectPin } from '../object-pins.ts';
+import type { ObjectParts } from '../read/object-parts.ts';
 import { CachedFile, type CachedFileDeps, type FetchOptions } from './cached-file.ts';
 import { ReadScheduler, type ReadSchedulerOptions } from './read-scheduler.ts';
 import type { Requester } from './requester.ts';

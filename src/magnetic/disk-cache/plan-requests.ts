@@ -1,7 +1,8 @@
 /** Turns the ranges that a file lacks into requests to the object store. Pure. */
-import { sumOf } from '../../base/arithmetic.ts';
-import { type Interval, unionOf } from '../../base/intervals.ts';
+
 import { RANGE_BYTES_MAX } from '../../base/limits/range-reads.ts';
+import { sumOf } from '../../base/numbers/arithmetic.ts';
+import { type Interval, unionOf } from '../../base/numbers/intervals.ts';
 
 /** Unneeded bytes that may be read to spare requests, as a share of the needed ones. */
 const GAP_SHARE_MAX = 1 / 4;

@@ -5,12 +5,13 @@
  *     rows        ▓▓                  ▓▓▓      ▓
  *     read     ├──────┤             ├──────┤├──────┤            and each group's dictionary
  */
-import { sumOf } from '../../base/arithmetic.ts';
+
 import { assert } from '../../base/assert.ts';
+import { sumOf } from '../../base/numbers/arithmetic.ts';
 import { decodeChunk, ROW_BYTES, type RowRange, zstdDecoder } from '../../codecs/parquet/api.ts';
 import type { VectorView } from '../../engine/api.ts';
-import type { ObjectBlocks } from '../block-cache.ts';
-import { OBJECT_ROW_GROUP_ROWS } from '../write-object.ts';
+import type { ObjectBlocks } from '../cache/block-cache.ts';
+import { OBJECT_ROW_GROUP_ROWS } from '../format/write-object.ts';
 import type { IndexedPage, PageList } from './index-format.ts';
 import { countUpTo } from './series-index.ts';
 

@@ -5,8 +5,9 @@
  *
  * The numbers at the start have four bytes, little-endian. Values are zigzag varints. Pure.
  */
-import { sumOf } from '../../base/arithmetic.ts';
+
 import { assert } from '../../base/assert.ts';
+import { sumOf } from '../../base/numbers/arithmetic.ts';
 
 const VARINT_BYTES_MAX = 5;
 

@@ -1,8 +1,8 @@
 /** Reads the series index of one object (index-format.ts), block by block. */
 import { assertDefined } from '../../base/assert.ts';
 import type { CheckedRange } from '../../tiles/api.ts';
-import type { ObjectBlocks } from '../block-cache.ts';
-import { type ColumnContent, type KeyColumn, objectColumn } from '../object-layout.ts';
+import type { ObjectBlocks } from '../cache/block-cache.ts';
+import { type ColumnContent, type KeyColumn, objectColumn } from '../format/object-layout.ts';
 import {
   INDEX_VERSION,
   type IndexDirectory,

@@ -5,15 +5,15 @@
 import { createHash, type Hash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
 import { assertDefined } from '../../base/assert.ts';
-import { floorMs } from '../../base/ms-ranges.ts';
+import { floorMs } from '../../base/time/ms-ranges.ts';
 import { readPageHeader } from '../../codecs/parquet/api.ts';
 import { viewOf } from '../../engine/api.ts';
-import type { Disk } from '../../host/disk.ts';
+import type { Disk } from '../../host/files/disk.ts';
 import type { CheckedRange, TileObject } from '../../tiles/api.ts';
-import { insertBeforeFooter } from '../before-footer.ts';
-import { type ColumnContent, type KeyColumn, objectColumn } from '../object-layout.ts';
-import type { ObjectReader } from '../object-reader.ts';
-import { readKeyAt } from '../object-series.ts';
+import { insertBeforeFooter } from '../format/before-footer.ts';
+import { type ColumnContent, type KeyColumn, objectColumn } from '../format/object-layout.ts';
+import type { ObjectReader } from '../read/object-reader.ts';
+import { readKeyAt } from '../read/object-series.ts';
 import {
   type DataPage,
   deltasOf,

@@ -1,8 +1,8 @@
 /** DuckDB, as an independent reader, probes the Bloom filters of sealed objects. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { LAYOUT, type PlainRow, SCHEMA } from '../../../test/support/objects.ts';
-import { SealBench } from '../../../test/support/seal-bench.ts';
-import { textLiteral } from '../../base/sql-quotes.ts';
+import { LAYOUT, type PlainRow, SCHEMA } from '../../../test/support/components/objects.ts';
+import { SealBench } from '../../../test/support/components/seal-bench.ts';
+import { textLiteral } from '../../base/text/sql-quotes.ts';
 import { readRows } from '../../engine/api.ts';
 import { positionsStatement } from '../../magnetic/api.ts';
 import type { TileObject } from '../../tiles/api.ts';

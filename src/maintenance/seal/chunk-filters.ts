@@ -11,7 +11,7 @@
  *     BIGINT measure     if it hardly compresses, or if a string of its row group has got a filter
  */
 import { assertDefined } from '../../base/assert.ts';
-import { nodeDisk } from '../../host/node-disk.ts';
+import { nodeDisk } from '../../host/files/node-disk.ts';
 import {
   BloomFilter,
   type NamedColumn,

@@ -1,7 +1,7 @@
 /** Examines the values of rows whose keys existed already, for rejection reports and for undo. */
 
-import { isHiddenColumn, LOAD_COLUMN_ID } from '../../base/hidden-columns.ts';
 import { SEAL_REJECTED_BYTES_MAX, SEAL_REJECTED_ROWS_MAX } from '../../base/limits/write.ts';
+import { isHiddenColumn, LOAD_COLUMN_ID } from '../../base/rows/hidden-columns.ts';
 import { SCAN_ROWS_MAX, type VectorValue } from '../../engine/api.ts';
 import type { ColumnContent, ObjectLayout } from '../../magnetic/api.ts';
 import type { RowPairs } from './merge-rows.ts';

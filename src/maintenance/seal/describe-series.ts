@@ -1,10 +1,11 @@
 /** Collects the facts about the series of a written object that the tile index keeps. */
-import { lowerBound } from '../../base/arithmetic.ts';
+
 import {
   INDEXED_KEY_BYTES_MAX,
   INDEXED_SERIES_MIN,
   INDEXED_SINGLE_ROWS_MAX,
 } from '../../base/limits/series-index.ts';
+import { lowerBound } from '../../base/numbers/arithmetic.ts';
 import {
   type KeyColumn,
   type ObjectContents,
@@ -21,7 +22,7 @@ import {
   type Slot,
   UNSPLIT,
 } from '../../tiles/api.ts';
-import { longSeriesRows, mustBeDescribed } from '../retiling.ts';
+import { longSeriesRows, mustBeDescribed } from '../policy/retiling.ts';
 import { SeriesHashes } from './series-hashes.ts';
 
 export interface WrittenObject {

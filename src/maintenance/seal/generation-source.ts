@@ -1,6 +1,7 @@
 /** Reads the snapshot of a generation as an input of a seal job. */
-import { lowerBound } from '../../base/arithmetic.ts';
+
 import { assertNever } from '../../base/assert.ts';
+import { lowerBound } from '../../base/numbers/arithmetic.ts';
 import { Validity, type VectorView } from '../../engine/api.ts';
 import type { ColumnContent, KeyColumn } from '../../magnetic/api.ts';
 import {

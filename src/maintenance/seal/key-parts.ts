@@ -3,8 +3,9 @@
  * The boundaries are quantiles of a sample of rows. Key columns are read one at a time, and the
  * sources may be in any order.
  */
-import { lowerBound, sumOf } from '../../base/arithmetic.ts';
+
 import { assert } from '../../base/assert.ts';
+import { lowerBound, sumOf } from '../../base/numbers/arithmetic.ts';
 import type { KeyColumn } from '../../magnetic/api.ts';
 import type { RowSource } from './row-source.ts';
 

@@ -8,7 +8,7 @@
  *
  * The highest version wins; among equal versions, the earliest source wins. A row with version 0
  * amends the row before it (memory/tile/version-rule.ts), and competes as version 1 if there is
- * none. Queries apply the same rule in SQL (magnetic/merge-sources.ts).
+ * none. Queries apply the same rule in SQL (magnetic/read/merge-sources.ts).
  */
 import { RowMapping } from './row-mapping.ts';
 import type { SeriesOrder } from './series-order.ts';

@@ -1,9 +1,9 @@
 /** An object that is rewritten with a position file has the rows that SQL selects with that file. */
 
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { pinOf } from '../../../test/support/new-magnetic.ts';
-import { LAYOUT, SCHEMA, writeObject } from '../../../test/support/objects.ts';
-import { SealBench } from '../../../test/support/seal-bench.ts';
+import { pinOf } from '../../../test/support/components/new-magnetic.ts';
+import { LAYOUT, SCHEMA, writeObject } from '../../../test/support/components/objects.ts';
+import { SealBench } from '../../../test/support/components/seal-bench.ts';
 import { assertDefined } from '../../base/assert.ts';
 import type { TableId } from '../../base/brand.ts';
 import { readRows } from '../../engine/api.ts';

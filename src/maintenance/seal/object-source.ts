@@ -3,8 +3,8 @@
  * applied. Positions are those of the file that has the rows.
  */
 
-import { lowerBound } from '../../base/arithmetic.ts';
 import { assert } from '../../base/assert.ts';
+import { lowerBound } from '../../base/numbers/arithmetic.ts';
 import { type Engine, type VectorView, viewOf } from '../../engine/api.ts';
 import {
   type ColumnContent,

@@ -13,8 +13,8 @@
  */
 import { assert, assertDefined } from '../../base/assert.ts';
 import { SCAN_ROWS_MAX, type ScanSource } from '../../engine/api.ts';
-import { removeIfThere } from '../../host/disk.ts';
-import { nodeDisk } from '../../host/node-disk.ts';
+import { removeIfThere } from '../../host/files/disk.ts';
+import { nodeDisk } from '../../host/files/node-disk.ts';
 import {
   assembleObject,
   type ColumnContent,

@@ -2,7 +2,7 @@
  * Finds out whether an object has a row with the key of a row in the generations. Keys are compared
  * by a hash of 53 bits; two keys with the same hash only cause a needless merge.
  */
-import { lowerBound, sumOf } from '../../base/arithmetic.ts';
+import { lowerBound, sumOf } from '../../base/numbers/arithmetic.ts';
 import { viewOf } from '../../engine/api.ts';
 import type { KeyColumn } from '../../magnetic/api.ts';
 import type { RowSource } from './row-source.ts';

@@ -7,7 +7,7 @@
  * If several rows have one target, the first has its time and version, and each later one
  * overwrites the measures that it has.
  */
-import { LOAD_COLUMN_ID } from '../../base/hidden-columns.ts';
+import { LOAD_COLUMN_ID } from '../../base/rows/hidden-columns.ts';
 import { type ColumnContent, isKeyColumn, type KeyColumn } from '../../magnetic/api.ts';
 import type { ColumnBuffer } from './column-buffer.ts';
 import type { VisitBlock } from './row-source.ts';

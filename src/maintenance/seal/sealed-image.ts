@@ -2,8 +2,9 @@
  * Decodes an object for the object cache while its summary is computed. That costs a third as much
  * as reading it again for the first queries.
  */
-import { sumOf } from '../../base/arithmetic.ts';
+
 import type { TableId } from '../../base/brand.ts';
+import { sumOf } from '../../base/numbers/arithmetic.ts';
 import {
   type ObjectContents,
   type ObjectLayout,

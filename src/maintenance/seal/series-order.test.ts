@@ -3,7 +3,7 @@
  * them.
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { newMagnetic } from '../../../test/support/new-magnetic.ts';
+import { newMagnetic } from '../../../test/support/components/new-magnetic.ts';
 import type { GenerationId, Nanos, ShardId, TableId, TileId } from '../../base/brand.ts';
 import { type PartitionKey, type TableEntry, TableSchema } from '../../catalog/api.ts';
 import { type Engine, openEngine, readRows } from '../../engine/api.ts';
@@ -11,7 +11,7 @@ import type { MagneticStore } from '../../magnetic/api.ts';
 import { createMemoryStore, type MemoryStore, WriteBatch } from '../../memory/api.ts';
 import { InMemoryLogs } from '../../substrate/wal/api.ts';
 import { WHOLE_PLANE } from '../../tiles/api.ts';
-import { planSeal } from '../plan-seal.ts';
+import { planSeal } from '../objects/plan-seal.ts';
 import { writeSealJob } from './write-seal-job.ts';
 
 const TABLE = 1 as TableId;

@@ -11,8 +11,9 @@
  *
  * If even one column is too large, each window of its bytes is a digit.
  */
-import { sumOf } from '../../base/arithmetic.ts';
+
 import { assert } from '../../base/assert.ts';
+import { sumOf } from '../../base/numbers/arithmetic.ts';
 import type { KeyColumn } from '../../magnetic/api.ts';
 import type { ByteWindow, StringPool } from './string-pool.ts';
 import type { SpanRows } from './time-spans.ts';

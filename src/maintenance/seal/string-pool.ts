@@ -3,9 +3,9 @@
  * string that was added recently is not stored again, so a column with few distinct values stays
  * small.
  */
-import { dataViewOf, hashBytes, isSameBytes } from '../../base/byte-ranges.ts';
-import { grownInts } from '../../base/group-table.ts';
-import type { Utf8Span } from '../../base/utf8-span.ts';
+import { dataViewOf, hashBytes, isSameBytes } from '../../base/bytes/byte-ranges.ts';
+import type { Utf8Span } from '../../base/bytes/utf8-span.ts';
+import { grownInts } from '../../base/collections/group-table.ts';
 
 const RECENT_STRINGS_MAX = 4096;
 const RECENT_CHARACTERS_MAX = 1024 * 1024;

@@ -1,5 +1,5 @@
 /** Divides the rows of a seal job into time spans, one for each object that it writes. */
-import { lowerBound, sumOf } from '../../base/arithmetic.ts';
+import { lowerBound, sumOf } from '../../base/numbers/arithmetic.ts';
 import { ALL_TIMES } from '../../base/types.ts';
 import { viewOf } from '../../engine/api.ts';
 import type { RowSource } from './row-source.ts';

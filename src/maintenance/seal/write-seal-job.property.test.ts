@@ -3,9 +3,9 @@
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { scaled } from '../../../test/harness/scale.ts';
-import { type PlainRow, SCHEMA } from '../../../test/support/objects.ts';
-import { canonical, SealBench } from '../../../test/support/seal-bench.ts';
-import { applyVersionRule, keyOf, LOAD } from '../../../test/support/version-model.ts';
+import { type PlainRow, SCHEMA } from '../../../test/support/components/objects.ts';
+import { canonical, SealBench } from '../../../test/support/components/seal-bench.ts';
+import { applyVersionRule, keyOf, LOAD } from '../../../test/support/models/version-model.ts';
 import type { TileObject } from '../../tiles/api.ts';
 
 let bench: SealBench;

@@ -1,6 +1,6 @@
 /** Tests which objects a seal replaces, and what is in the new ones. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { newMagnetic, pinOf } from '../../../test/support/new-magnetic.ts';
+import { newMagnetic, pinOf } from '../../../test/support/components/new-magnetic.ts';
 import type { GenerationId, Nanos, ShardId, TableId, TileId } from '../../base/brand.ts';
 import { type TableEntry, TableSchema } from '../../catalog/api.ts';
 import { type Engine, openEngine, readRows } from '../../engine/api.ts';
@@ -8,7 +8,7 @@ import type { MagneticStore } from '../../magnetic/api.ts';
 import { createMemoryStore, type MemoryStore, WriteBatch } from '../../memory/api.ts';
 import { InMemoryLogs } from '../../substrate/wal/api.ts';
 import { type TileObject, WHOLE_PLANE } from '../../tiles/api.ts';
-import { planSeal } from '../plan-seal.ts';
+import { planSeal } from '../objects/plan-seal.ts';
 import { writeSealJob } from './write-seal-job.ts';
 
 const TABLE = 1 as TableId;

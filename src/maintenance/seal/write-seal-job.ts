@@ -15,13 +15,13 @@
  * the number of columns nor on the length of strings.
  */
 
-import { lowerBound, sumOf } from '../../base/arithmetic.ts';
 import { assert, assertDefined } from '../../base/assert.ts';
-import { REPLACED_COLUMN_ID } from '../../base/hidden-columns.ts';
 import { SEAL_PIECE_BYTES } from '../../base/limits/write.ts';
+import { lowerBound, sumOf } from '../../base/numbers/arithmetic.ts';
+import { REPLACED_COLUMN_ID } from '../../base/rows/hidden-columns.ts';
 import { ALL_TIMES } from '../../base/types.ts';
 import type { Engine } from '../../engine/api.ts';
-import { nodeDisk } from '../../host/node-disk.ts';
+import { nodeDisk } from '../../host/files/node-disk.ts';
 import {
   addSeriesIndex,
   fetchBy,
@@ -41,9 +41,8 @@ import {
 } from '../../magnetic/api.ts';
 import type { Slabs } from '../../memory/api.ts';
 import { type Slot, UNSPLIT } from '../../tiles/api.ts';
-import { objectsFor } from '../object-size.ts';
-import { withinListedBytes } from '../record-budget.ts';
-import type { SealJob, SealResult, WrittenFile } from '../seal-protocol.ts';
+import { withinListedBytes } from '../objects/record-budget.ts';
+import { objectsFor } from '../policy/object-size.ts';
 import { Workspace } from './column-buffer.ts';
 import { LOAD_COLUMN, RejectedRows, replacedByLoads } from './conflicts.ts';
 import { describeSeries, needsIndex } from './describe-series.ts';
@@ -55,6 +54,7 @@ import { ObjectWriter, type ReadSlice } from './object-writer.ts';
 import { RowKeys } from './row-keys.ts';
 import type { RowMapping } from './row-mapping.ts';
 import type { RowSource } from './row-source.ts';
+import type { SealJob, SealResult, WrittenFile } from './seal-protocol.ts';
 import { decodingSink } from './sealed-image.ts';
 import { type SeriesOrder, type SourceRuns, sortSeries, sourceOrder } from './series-order.ts';
 import { gatherSlice, type SealContext } from './slices.ts';

@@ -12,7 +12,7 @@
  * In a very sparse table, every row therefore has its own layout. Their packed forms are interned
  * in shared memory, so that they are not objects in any heap and a snapshot need not copy them.
  */
-import { hashBytes } from '../../base/byte-ranges.ts';
+import { hashBytes } from '../../base/bytes/byte-ranges.ts';
 import { LAYOUT_SPARE_COLUMNS_MAX, TILE_EXACT_LAYOUTS_MAX } from '../../base/limits/store.ts';
 import { type InternKey, InternTable } from '../series/intern-table.ts';
 import type { IndexMemory } from './arena.ts';

@@ -3,7 +3,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { scaled } from '../../../test/harness/scale.ts';
-import { SHARD, seriesNamed, TABLE, TILE } from '../../../test/support/memory-model.ts';
+import { SHARD, seriesNamed, TABLE, TILE } from '../../../test/support/models/memory-model.ts';
 import { ALL_TIMES } from '../../base/types.ts';
 import { InMemoryLogs } from '../../substrate/wal/api.ts';
 import {

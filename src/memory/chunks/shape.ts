@@ -8,8 +8,8 @@
  * any number of shapes.
  */
 
-import { LOAD_COLUMN_ID } from '../../base/hidden-columns.ts';
 import { TILE_SHAPES_BYTES_MAX } from '../../base/limits/store.ts';
+import { LOAD_COLUMN_ID } from '../../base/rows/hidden-columns.ts';
 import type { IndexMemory } from './arena.ts';
 import { type ChunkLayout, plainIdOf } from './layout.ts';
 import { type ColumnDefinition, unpackColumn } from './packed-column.ts';

@@ -13,7 +13,7 @@ import {
   seriesNamed,
   TABLE,
   TILE,
-} from '../../../test/support/memory-model.ts';
+} from '../../../test/support/models/memory-model.ts';
 import { createMemoryStore, summarizeEntry } from '../api.ts';
 import { decodeEntry, MalformedEntry, readEntryOwner } from './batch-format.ts';
 

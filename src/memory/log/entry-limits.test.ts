@@ -1,6 +1,6 @@
 /** A WAL entry that a write at the documented limits produces can be read again. */
 import { expect, it } from 'vitest';
-import { HandLog, SHARD, TABLE, TILE } from '../../../test/support/memory-model.ts';
+import { HandLog, SHARD, TABLE, TILE } from '../../../test/support/models/memory-model.ts';
 import {
   ATTRIBUTES_PER_TABLE_MAX,
   DIMENSIONS_PER_RECORD_MAX,

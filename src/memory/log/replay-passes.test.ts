@@ -8,7 +8,7 @@ import {
   SHARD,
   seriesNamed,
   TABLE,
-} from '../../../test/support/memory-model.ts';
+} from '../../../test/support/models/memory-model.ts';
 import type { GenerationId } from '../../base/brand.ts';
 import { InMemoryLogs } from '../../substrate/wal/api.ts';
 import { createMemoryStore, type MemoryStore } from '../api.ts';

@@ -6,7 +6,7 @@
  * Doubles are compared bitwise: ingest rejects NaN, and 0 and −0 differ. Sealed rows have lost the
  * sign of their zeros, so there the two are equal.
  */
-import { isHiddenColumn, LOAD_COLUMN_ID } from '../../base/hidden-columns.ts';
+import { isHiddenColumn, LOAD_COLUMN_ID } from '../../base/rows/hidden-columns.ts';
 import { isNull } from '../chunks/block.ts';
 import type { Chunks } from '../chunks/chunk.ts';
 import { byteOf, slabOf } from '../chunks/slabs.ts';

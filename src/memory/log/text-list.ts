@@ -2,7 +2,7 @@
  * A list of strings as adjacent UTF-8. Strings pass in this form from a request to the WAL and to a
  * tile's dictionary, so that they are never decoded.
  */
-import { copyBytes, dataViewOf } from '../../base/byte-ranges.ts';
+import { copyBytes, dataViewOf } from '../../base/bytes/byte-ranges.ts';
 
 /** Shorter ASCII strings are encoded faster by a loop than by a call into Node.js. */
 const LOOP_CHARS_MAX = 40;

@@ -8,7 +8,7 @@
  * dimensions after the first gap are sorted by id, and are found by binary search. Equal series
  * have equal keys.
  */
-import { hashBytes } from '../../base/byte-ranges.ts';
+import { hashBytes } from '../../base/bytes/byte-ranges.ts';
 import type { Address, Slabs } from '../chunks/slabs.ts';
 import { InternCursor } from './intern-table.ts';
 

@@ -11,9 +11,9 @@
  */
 
 import { assert } from '../../base/assert.ts';
-import { hashBytes } from '../../base/byte-ranges.ts';
-import { hash32Range } from '../../base/hash.ts';
-import type { Utf8Span } from '../../base/utf8-span.ts';
+import { hashBytes } from '../../base/bytes/byte-ranges.ts';
+import { hash32Range } from '../../base/bytes/hash.ts';
+import type { Utf8Span } from '../../base/bytes/utf8-span.ts';
 import type { IndexMemory } from '../chunks/arena.ts';
 import type { Address, Slabs } from '../chunks/slabs.ts';
 import type { SnapshotDescriptor } from '../contract.ts';

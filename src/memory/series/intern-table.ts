@@ -17,7 +17,7 @@
  * Only the writer can look up the id of a string. Its hash table holds no objects, and takes 11 to
  * 21 bytes per string. It grows incrementally, so that no write has to rehash millions of strings.
  */
-import { copyBytes, isSameBytes } from '../../base/byte-ranges.ts';
+import { copyBytes, isSameBytes } from '../../base/bytes/byte-ranges.ts';
 import type { IndexMemory } from '../chunks/arena.ts';
 import { type Address, byteOf, type Slabs, slabOf, UNIT_BYTES } from '../chunks/slabs.ts';
 

@@ -8,7 +8,7 @@
  * measure name, each one preceded by its length, so that no two series have the same form. Data on
  * disk depends on these hashes, so they must never change.
  */
-import { hash32, hash32Range } from '../../base/hash.ts';
+import { hash32, hash32Range } from '../../base/bytes/hash.ts';
 import type { SeriesDefinition, SpaceCoordinate } from '../contract.ts';
 import { TextList } from '../log/text-list.ts';
 

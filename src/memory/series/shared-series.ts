@@ -2,7 +2,7 @@
  * Finds the series that occur in more than one of several tiles. Each tile has its own ids and
  * codes, so series are compared by their key strings.
  */
-import { GroupTable } from '../../base/group-table.ts';
+import { GroupTable } from '../../base/collections/group-table.ts';
 import type { TileReader } from '../snapshot/tile-reader.ts';
 import { TextNumbers } from './text-numbers.ts';
 

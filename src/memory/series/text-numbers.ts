@@ -6,7 +6,7 @@
  * there may be as many as there are series. They are kept in an open-addressing hash table that is
  * at most half full.
  */
-import { grownInts } from '../../base/group-table.ts';
+import { grownInts } from '../../base/collections/group-table.ts';
 import type { DictionaryReader } from './dictionary.ts';
 
 const SLOTS_MIN = 64;

@@ -19,7 +19,7 @@ import {
   SHARD,
   seriesNamed,
   TABLE,
-} from '../../../test/support/memory-model.ts';
+} from '../../../test/support/models/memory-model.ts';
 import type { GenerationId } from '../../base/brand.ts';
 import { createMemoryStore, newestVersions, TileReader } from '../api.ts';
 

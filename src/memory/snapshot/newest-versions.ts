@@ -9,14 +9,14 @@
  * The row with the highest version wins as a whole; on equal versions the earliest tile wins. Rows
  * that amend others (version-rule.ts) are combined with them into one row. Unless the newest of
  * them has all measures of the others, the combined row goes into an extra tile (united-tile.ts).
- * Compaction follows the same rules (magnetic/merge-sources.ts).
+ * Compaction follows the same rules (magnetic/read/merge-sources.ts).
  *
  * Slices are split where a row is removed, so readers may rely on a slice's length and ends. Only
  * the list of slices is copied, and only for tiles that lose a row. A series that occurs in only
  * one tile costs one key lookup.
  */
 
-import { LOAD_COLUMN_ID } from '../../base/hidden-columns.ts';
+import { LOAD_COLUMN_ID } from '../../base/rows/hidden-columns.ts';
 import { isNull } from '../chunks/block.ts';
 import { hiOf, isLess, loOf } from '../chunks/halves.ts';
 import { ChunkTimes } from '../chunks/row-keys.ts';

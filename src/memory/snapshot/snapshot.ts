@@ -10,7 +10,7 @@
  */
 
 import type { Nanos } from '../../base/brand.ts';
-import { LOAD_COLUMN_ID } from '../../base/hidden-columns.ts';
+import { LOAD_COLUMN_ID } from '../../base/rows/hidden-columns.ts';
 import { ALL_TIMES, type RowBounds } from '../../base/types.ts';
 import type { SharedArena } from '../chunks/arena.ts';
 import {

@@ -10,7 +10,7 @@
  */
 
 import type { GenerationId, TableId } from '../../base/brand.ts';
-import { LOAD_COLUMN_ID } from '../../base/hidden-columns.ts';
+import { LOAD_COLUMN_ID } from '../../base/rows/hidden-columns.ts';
 import type { StoredType } from '../../base/types.ts';
 import { ALL_TIMES } from '../../base/types.ts';
 import { SharedArena } from '../chunks/arena.ts';

@@ -12,7 +12,7 @@
  *
  * Readers of the WAL and of the tile therefore never need to know which row another one amended.
  */
-import { LOAD_COLUMN_ID } from '../../base/hidden-columns.ts';
+import { LOAD_COLUMN_ID } from '../../base/rows/hidden-columns.ts';
 import { type Block, isNull, versionOf } from '../chunks/block.ts';
 import type { Chunks } from '../chunks/chunk.ts';
 import { byteOf, type Slabs, slabOf } from '../chunks/slabs.ts';

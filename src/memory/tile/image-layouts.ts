@@ -1,5 +1,5 @@
 /** The layouts of an image: only those of its rows, numbered in order of appearance. */
-import { sumOf } from '../../base/arithmetic.ts';
+import { sumOf } from '../../base/numbers/arithmetic.ts';
 import { ChunkLayout, packedLayoutOf, plainIdOf } from '../chunks/layout.ts';
 
 export class ImageLayouts {

@@ -1,6 +1,6 @@
 /** The strings of an image, and their way into the dictionary of a local tile. */
 import { assert } from '../../base/assert.ts';
-import { movable } from '../../host/thread-messages.ts';
+import { movable } from '../../host/threads/thread-messages.ts';
 import { nextTurn } from '../../host/timers.ts';
 import type { TileImage } from '../contract.ts';
 import type { Dictionary, DictionaryReader } from '../series/dictionary.ts';

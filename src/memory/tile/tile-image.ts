@@ -10,7 +10,7 @@
  */
 import { assert } from '../../base/assert.ts';
 import { TILE_COPY_BYTES_PER_TURN } from '../../base/limits/query.ts';
-import { movable } from '../../host/thread-messages.ts';
+import { movable } from '../../host/threads/thread-messages.ts';
 import { nextTurn } from '../../host/timers.ts';
 import type { SharedArena } from '../chunks/arena.ts';
 import { type Block, type BlockMemory, codesOf, copyRows, isNull } from '../chunks/block.ts';

@@ -8,7 +8,7 @@ import {
   seriesNamed,
   TABLE,
   TILE,
-} from '../../../test/support/memory-model.ts';
+} from '../../../test/support/models/memory-model.ts';
 import { createMemoryStore, spaceOf } from '../api.ts';
 
 const HOSTS = ['a', 'b', 'c'];

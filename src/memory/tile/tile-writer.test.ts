@@ -11,7 +11,7 @@ import {
   seriesNamed,
   TABLE,
   TILE,
-} from '../../../test/support/memory-model.ts';
+} from '../../../test/support/models/memory-model.ts';
 import { ServiceError } from '../../base/errors.ts';
 import { createMemoryStore, type MemoryStore, type WriteOutcome } from '../api.ts';
 

@@ -1,6 +1,6 @@
 /** Evaluates calls of functions. */
 
-import { NAME_LABEL, TEMPORALITY_LABEL } from '../../base/metric-names.ts';
+import { NAME_LABEL, TEMPORALITY_LABEL } from '../../base/rows/metric-names.ts';
 import { EvaluationError } from '../errors.ts';
 import { DATE_FUNCTIONS, MATH_FUNCTIONS } from '../functions/instant-functions.ts';
 import {

@@ -1,5 +1,5 @@
 /** Evaluates `histogram_quantile` and `histogram_fraction` on series that differ in the label `le`. */
-import { NAME_LABEL } from '../../base/metric-names.ts';
+import { NAME_LABEL } from '../../base/rows/metric-names.ts';
 import { Buckets } from '../functions/buckets.ts';
 import { type Labels, labelValue, withLabel } from '../labels.ts';
 import { LabelsMap } from '../labels-map.ts';

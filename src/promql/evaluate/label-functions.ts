@@ -1,5 +1,5 @@
 /** Evaluates `label_replace` and `label_join`. */
-import { NAME_LABEL } from '../../base/metric-names.ts';
+import { NAME_LABEL } from '../../base/rows/metric-names.ts';
 import { EvaluationError } from '../errors.ts';
 import { type Labels, labelValue, withLabel } from '../labels.ts';
 import { compilePattern } from '../matchers.ts';

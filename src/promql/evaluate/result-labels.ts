@@ -1,5 +1,5 @@
 /** Finds the names of the labels that a result can have, without evaluating it. */
-import { NAME_LABEL, OTHER_LABELS, TABLE_LABEL } from '../../base/metric-names.ts';
+import { NAME_LABEL, OTHER_LABELS, TABLE_LABEL } from '../../base/rows/metric-names.ts';
 import { SET_OPERATORS } from '../functions/operators.ts';
 import { NAME_KEEPING_FUNCTIONS } from '../functions/range-functions.ts';
 import { entriesOf } from '../labels.ts';

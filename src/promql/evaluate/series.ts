@@ -1,5 +1,5 @@
 /** The series of an instant vector, with a value for every step. */
-import { NAME_LABEL } from '../../base/metric-names.ts';
+import { NAME_LABEL } from '../../base/rows/metric-names.ts';
 import { filtered, type Labels, withoutName } from '../labels.ts';
 import type { Grouping } from '../parse/ast.ts';
 import { ABSENT } from '../samples.ts';

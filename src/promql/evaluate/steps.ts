@@ -2,7 +2,7 @@
 
 import { validation } from '../../base/errors.ts';
 import { PROMQL_SUBQUERY_STEPS_MAX } from '../../base/limits/promql.ts';
-import type { MsRange } from '../../base/ms-ranges.ts';
+import type { MsRange } from '../../base/time/ms-ranges.ts';
 import { INSTANT, RAW_RANGE } from '../functions/downsampled-functions.ts';
 import type { Labels } from '../labels.ts';
 import type { Matcher } from '../matchers.ts';

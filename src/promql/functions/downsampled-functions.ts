@@ -1,9 +1,9 @@
 /**
- * Functions of downsampled rows (base/downsampling.ts). They are exact if the window consists of
- * whole bins. Otherwise its first and last row may stand for samples outside it, and count in
+ * Functions of downsampled rows (base/rows/downsampling.ts). They are exact if the window consists
+ * of whole bins. Otherwise its first and last row may stand for samples outside it, and count in
  * proportion to the time within.
  */
-import type { DownsampledField } from '../../base/downsampling.ts';
+import type { DownsampledField } from '../../base/rows/downsampling.ts';
 import { ABSENT } from '../samples.ts';
 import type { RangeFunction, Window } from './range-functions.ts';
 import { sum } from './statistics.ts';

@@ -1,6 +1,6 @@
 /** Reads the label matchers of selectors, and limits their patterns. */
 import { PROMQL_PATTERN_SIZE_MAX } from '../../base/limits/promql.ts';
-import { NAME_LABEL } from '../../base/metric-names.ts';
+import { NAME_LABEL } from '../../base/rows/metric-names.ts';
 import { isPattern, type Matcher, patternSize, valueTest } from '../matchers.ts';
 import { type Cursor, WORD } from './cursor.ts';
 

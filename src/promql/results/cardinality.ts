@@ -1,7 +1,8 @@
 /** Counts the series of a selection by metric, job and label. */
-import { sumOf } from '../../base/arithmetic.ts';
-import { hash53 } from '../../base/hash.ts';
-import { NAME_LABEL } from '../../base/metric-names.ts';
+
+import { hash53 } from '../../base/bytes/hash.ts';
+import { sumOf } from '../../base/numbers/arithmetic.ts';
+import { NAME_LABEL } from '../../base/rows/metric-names.ts';
 import type { Series } from '../evaluate/series.ts';
 import type { Labels } from '../labels.ts';
 import type { TaskRun } from '../storage/scanned-series.ts';

@@ -1,6 +1,6 @@
-/** Computes the rows of a downsampled view (base/downsampling.ts) from the only selection. */
-import { sumOf } from '../../base/arithmetic.ts';
-import type { DownsampledSeries } from '../../base/downsampling.ts';
+/** Computes the rows of a downsampled view (base/rows/downsampling.ts) from the only selection. */
+import { sumOf } from '../../base/numbers/arithmetic.ts';
+import type { DownsampledSeries } from '../../base/rows/downsampling.ts';
 import { SERIES_BYTES, SERIES_WORK } from '../budget.ts';
 import type { Need, SampledSeries } from '../evaluate/evaluation.ts';
 import { extreme, sum } from '../functions/statistics.ts';

@@ -1,5 +1,5 @@
 /** Gives SQL the result of an expression, with a row for each sample. */
-import { OTHER_LABELS } from '../../base/metric-names.ts';
+import { OTHER_LABELS } from '../../base/rows/metric-names.ts';
 import {
   type ScanColumn,
   type ScanCursor,

@@ -6,7 +6,7 @@
  *     major   its nanoseconds within the millisecond × 2³¹ + the upper 32 bits of its arrival
  *     minor   the lower 32 bits of its arrival
  */
-import { ARRIVAL_COLUMN_ID } from '../../base/hidden-columns.ts';
+import { ARRIVAL_COLUMN_ID } from '../../base/rows/hidden-columns.ts';
 import type { Samples } from '../samples.ts';
 import { nanosWithinMs } from './milliseconds.ts';
 

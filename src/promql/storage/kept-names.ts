@@ -1,5 +1,5 @@
 /** Tells which stored names and values PromQL shows unchanged. */
-import { NAME_LABEL } from '../../base/metric-names.ts';
+import { NAME_LABEL } from '../../base/rows/metric-names.ts';
 import { labelSources } from './narrowing.ts';
 import { BOUND_LABELS } from './otlp-names.ts';
 import type { TableMetrics } from './table-metrics.ts';

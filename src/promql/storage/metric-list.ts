@@ -1,6 +1,6 @@
 /** Lists the single-measure metrics of a table, for tools that build expressions. */
-import { measureNameOf } from '../../base/metric-names.ts';
-import { SLOT_DIMENSION } from '../../base/names.ts';
+import { measureNameOf } from '../../base/rows/metric-names.ts';
+import { SLOT_DIMENSION } from '../../base/rows/names.ts';
 import { metricDescriptions, type TableSchema } from '../../catalog/api.ts';
 import { otlpLabelNames } from './otlp-names.ts';
 import { TableMetrics } from './table-metrics.ts';

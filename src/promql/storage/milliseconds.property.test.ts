@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { floorDiv } from '../../base/arithmetic.ts';
+import { floorDiv } from '../../base/numbers/arithmetic.ts';
 import { copyTimes } from './milliseconds.ts';
 
 const nearBorder = fc

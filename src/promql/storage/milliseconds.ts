@@ -1,5 +1,5 @@
 /** Rounds stored times down to milliseconds. A time is given as the two halves of its nanoseconds. */
-import { instantiate, type WasmExports } from '../../base/webassembly.ts';
+import { instantiate, type WasmExports } from '../../base/bytes/webassembly.ts';
 import { WASM } from './time-loops.generated.ts';
 
 interface Loops extends WasmExports {

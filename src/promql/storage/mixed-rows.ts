@@ -1,6 +1,6 @@
 /**
- * Merges the rows that a downsampled view has of one series (base/downsampling.ts) with the raw
- * samples and markers of the same bins. A table has such samples if only a part of a bin has
+ * Merges the rows that a downsampled view has of one series (base/rows/downsampling.ts) with the
+ * raw samples and markers of the same bins. A table has such samples if only a part of a bin has
  * expired, or if history has been written again after it had expired.
  *
  * A view has up to two rows for a bin: its first sample, and its last. The last row is a *span* if
@@ -20,7 +20,7 @@
  * an append-only table, a backfilled sample with the time of a row may be a second sample instead
  * of a copy, so that is inexact as well. `Samples.inexactSpans` collects all these times.
  */
-import { overlaps } from '../../base/intervals.ts';
+import { overlaps } from '../../base/numbers/intervals.ts';
 import type { Selection } from '../evaluate/steps.ts';
 import { ABSENT, type Samples } from '../samples.ts';
 

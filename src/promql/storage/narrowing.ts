@@ -3,8 +3,8 @@
  */
 
 import { DIMENSIONS_PER_RECORD_MAX } from '../../base/limits/write.ts';
-import { NAME_LABEL, OTHER_LABELS } from '../../base/metric-names.ts';
-import { SLOT_DIMENSION } from '../../base/names.ts';
+import { NAME_LABEL, OTHER_LABELS } from '../../base/rows/metric-names.ts';
+import { SLOT_DIMENSION } from '../../base/rows/names.ts';
 import type { SeriesFilter } from '../../operators/api.ts';
 import { isAmong } from '../../operators/api.ts';
 import { acceptedValues, type Matcher, requiredPrefix } from '../matchers.ts';

@@ -1,5 +1,5 @@
 /** Gives OTLP metrics the names and labels that Prometheus gives them when it receives OTLP. */
-import { MONOTONIC_LABEL, TEMPORALITY_LABEL, UNIT_LABEL } from '../../base/metric-names.ts';
+import { MONOTONIC_LABEL, TEMPORALITY_LABEL, UNIT_LABEL } from '../../base/rows/metric-names.ts';
 import type { MetricDescription } from '../../catalog/api.ts';
 import { parseNumber, plainNumber } from '../numbers.ts';
 

@@ -1,7 +1,7 @@
 /** The pieces in which a series is stored. They are decoded only when it is read. */
 import { CHUNK_ROWS_MAX } from '../../base/limits/store.ts';
-import type { MsRange } from '../../base/ms-ranges.ts';
-import { type VectorView, viewOf } from '../../base/vector-view.ts';
+import { type VectorView, viewOf } from '../../base/rows/vector-view.ts';
+import type { MsRange } from '../../base/time/ms-ranges.ts';
 import {
   ColumnView,
   type ObjectCursor,

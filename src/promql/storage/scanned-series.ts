@@ -1,6 +1,6 @@
 /** Finds the series that a selection matches in the tiles and objects of one of its scans. */
-import { NAME_LABEL } from '../../base/metric-names.ts';
-import { floorMs, type MsRange, msRangeOf } from '../../base/ms-ranges.ts';
+import { NAME_LABEL } from '../../base/rows/metric-names.ts';
+import { floorMs, type MsRange, msRangeOf } from '../../base/time/ms-ranges.ts';
 import { fieldIdOf, isInMemory, type ObjectSplit, type OverlapSplit } from '../../operators/api.ts';
 import {
   contextOf,

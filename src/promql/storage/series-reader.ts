@@ -9,9 +9,10 @@
  * Objects that share their times mostly have different series. If samples pile up, the keys of
  * those objects are read ahead, so that each series waits only for the ones that have it.
  */
-import { sumOf } from '../../base/arithmetic.ts';
+
 import { PROMQL_SERIES_MAX } from '../../base/limits/promql.ts';
-import { floorMs } from '../../base/ms-ranges.ts';
+import { sumOf } from '../../base/numbers/arithmetic.ts';
+import { floorMs } from '../../base/time/ms-ranges.ts';
 import type { ObjectSplit, OverlapSplit } from '../../operators/api.ts';
 import { openTile } from '../../scan/api.ts';
 import { SAMPLE_BYTES, SERIES_BYTES } from '../budget.ts';

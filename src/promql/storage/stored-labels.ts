@@ -5,8 +5,8 @@ import {
   NAME_LABEL,
   OTHER_LABELS,
   TEMPORALITY_LABEL,
-} from '../../base/metric-names.ts';
-import { SLOT_DIMENSION } from '../../base/names.ts';
+} from '../../base/rows/metric-names.ts';
+import { SLOT_DIMENSION } from '../../base/rows/names.ts';
 import type { SealedSeries } from '../../memory/api.ts';
 import type { OpenTile } from '../../scan/api.ts';
 import { entriesOf, type Labels, labelsFrom } from '../labels.ts';

@@ -5,8 +5,8 @@
  *     multi-measure record   measure name, `_` and column, as Telegraf names them for Prometheus
  *     written by OTLP        the name that Prometheus derives from its type and unit
  */
-import { type DownsampledField, downsampledColumn } from '../../base/downsampling.ts';
-import { MARKER_COLUMNS, measureNameOf, NAME_LABEL } from '../../base/metric-names.ts';
+import { type DownsampledField, downsampledColumn } from '../../base/rows/downsampling.ts';
+import { MARKER_COLUMNS, measureNameOf, NAME_LABEL } from '../../base/rows/metric-names.ts';
 import { metricDescriptions, type TableSchema } from '../../catalog/api.ts';
 import { acceptedValues, isPattern, type Matcher, patternSize, valueTest } from '../matchers.ts';
 import { describedKinds, otlpMetricName } from './otlp-names.ts';

@@ -1,6 +1,6 @@
 /** Names, result columns and errors of the analyser, tested through its api.ts. */
 import { describe, expect, test } from 'vitest';
-import { TEST_SCHEMA } from '../../../test/support/test-schema.ts';
+import { TEST_SCHEMA } from '../../../test/support/sql/test-schema.ts';
 import { parseStatement } from '../parse/api.ts';
 import { type AnalysedQuery, analyse, displayType } from './api.ts';
 

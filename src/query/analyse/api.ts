@@ -4,48 +4,44 @@
  */
 
 import { assertNever } from '../../base/assert.ts';
-import type { LikePattern } from '../../base/like-matcher.ts';
+import type { LikePattern } from '../../base/text/like-matcher.ts';
 import type * as ast from '../parse/api.ts';
-import { type AlteredTable, alteredTable } from './alter-table.ts';
 import { Analysis } from './analysis.ts';
+import { notYet, syntaxError } from './errors.ts';
+import { lookUpTable, resolveTableName, unknownDatabase } from './relations/from.ts';
+import { analyseQuery } from './relations/query.ts';
+import { type Destination, type OutputColumn, resultColumns } from './relations/result-columns.ts';
+import type { SchemaLookup, TableSchema } from './schema-lookup.ts';
+import { type AlteredTable, alteredTable } from './statements/alter-table.ts';
 import {
   type AnalysedChange,
   analysedChange,
   countingQuery,
   type NamedChange,
   rowsQuery,
-} from './change.ts';
-import { sortedForFiles } from './copy-order.ts';
-import { createdView, downsampledView } from './create-view.ts';
+} from './statements/change.ts';
+import { sortedForFiles } from './statements/copy-order.ts';
+import { createdView, downsampledView } from './statements/create-view.ts';
 import {
   analyseTableDefinition,
   type Definition,
   databaseNameOf,
   defaultRetention,
-} from './definitions.ts';
-import { notYet, syntaxError } from './errors.ts';
-import { lookUpTable, resolveTableName, unknownDatabase } from './from.ts';
-import { analyseCreateTableAs, analyseInsert, type Insertion } from './insert.ts';
-import { analyseQuery } from './query.ts';
-import { type Destination, type OutputColumn, resultColumns } from './result-columns.ts';
-import type { SchemaLookup, TableSchema } from './schema-lookup.ts';
-import { storedTypeOf } from './table-columns.ts';
+} from './statements/definitions.ts';
+import { analyseCreateTableAs, analyseInsert, type Insertion } from './statements/insert.ts';
+import { storedTypeOf } from './statements/table-columns.ts';
+import { analyseUnload, type Unload } from './statements/unload.ts';
 import { walk } from './tree.ts';
 import type { ColumnId, Expression, Relation } from './typed.ts';
 import type { SqlType } from './types.ts';
-import { analyseUnload, type Unload } from './unload.ts';
 
-export type { AlteredTable } from './alter-table.ts';
-export type { AnalysedChange, NamedChange } from './change.ts';
-export { type Definition, databaseNameOf, type NewTable, noteOn } from './definitions.ts';
-export { CATALOG } from './from.ts';
 export { queryErrorText } from './functions/engine-texts.ts';
 export {
   documentedFunctions,
   type FunctionFamily,
 } from './functions/registry.ts';
-export type { Insertion } from './insert.ts';
-export type { OutputColumn } from './result-columns.ts';
+export { CATALOG } from './relations/from.ts';
+export type { OutputColumn } from './relations/result-columns.ts';
 export type {
   ClientSession,
   ColumnKind,
@@ -55,8 +51,18 @@ export type {
   TableSchema,
 } from './schema-lookup.ts';
 export type { ColumnOrigin } from './scope.ts';
-export type { TableColumn } from './table-columns.ts';
-export { retentionOf, type TableProperties } from './table-properties.ts';
+export type { AlteredTable } from './statements/alter-table.ts';
+export type { AnalysedChange, NamedChange } from './statements/change.ts';
+export {
+  type Definition,
+  databaseNameOf,
+  type NewTable,
+  noteOn,
+} from './statements/definitions.ts';
+export type { Insertion } from './statements/insert.ts';
+export type { TableColumn } from './statements/table-columns.ts';
+export { retentionOf, type TableProperties } from './statements/table-properties.ts';
+export type { Unload } from './statements/unload.ts';
 export type { Column, Relation } from './typed.ts';
 export {
   arrayOf,
@@ -67,7 +73,6 @@ export {
   type SqlType,
   VARCHAR,
 } from './types.ts';
-export type { Unload } from './unload.ts';
 
 export interface StatementParameter {
   readonly name: string;
@@ -358,5 +363,5 @@ function inferParameters(
   return [...types].map(([name, type]) => ({ name, type }));
 }
 
-export { binnedColumn, withInstantBins } from './bin-grids.ts';
+export { binnedColumn, withInstantBins } from './expressions/bin-grids.ts';
 export type { TableField } from './schema-lookup.ts';

@@ -4,7 +4,7 @@
  */
 import type { Query, Window } from '../parse/ast.ts';
 import type { Analysis } from './analysis.ts';
-import type { CallCollector } from './call-collector.ts';
+import type { CallCollector } from './expressions/call-collector.ts';
 import type { Field, LambdaScope, Scope } from './scope.ts';
 import type { Column, CteId, Expression, Relation } from './typed.ts';
 

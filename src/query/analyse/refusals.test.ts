@@ -1,6 +1,6 @@
 /** Statements that the analyser refuses although they could be run, and the errors it gives. */
 import { describe, expect, test } from 'vitest';
-import { TEST_SCHEMA } from '../../../test/support/test-schema.ts';
+import { TEST_SCHEMA } from '../../../test/support/sql/test-schema.ts';
 import { parseStatement } from '../parse/api.ts';
 import { analyse } from './api.ts';
 

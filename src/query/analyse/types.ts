@@ -21,7 +21,7 @@
  * expressions; a query cannot return them. `function` is the type of a lambda that is an argument.
  */
 
-import { quotedName } from '../../base/sql-quotes.ts';
+import { quotedName } from '../../base/text/sql-quotes.ts';
 import type { NamedType, Position, TypeSyntax } from '../parse/ast.ts';
 import { analysisError } from './errors.ts';
 

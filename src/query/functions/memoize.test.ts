@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { openTestEngine } from '../../../test/support/test-run.ts';
+import { openTestEngine } from '../../../test/support/sql/test-run.ts';
 import { type Engine, readRows } from '../../engine/api.ts';
 import { perDistinctRow } from './memoize.ts';
 

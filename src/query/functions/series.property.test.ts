@@ -6,7 +6,7 @@
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { scaled } from '../../../test/harness/scale.ts';
-import { lowered, openTestEngine, runLowered } from '../../../test/support/test-run.ts';
+import { lowered, openTestEngine, runLowered } from '../../../test/support/sql/test-run.ts';
 import { type Engine, readRows, type VectorValue } from '../../engine/api.ts';
 import { overloadsOf } from '../analyse/functions/registry.ts';
 import { DOUBLE, timeseriesOf } from '../analyse/types.ts';

@@ -5,7 +5,7 @@
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { scaled } from '../../../test/harness/scale.ts';
-import { openTestEngine } from '../../../test/support/test-run.ts';
+import { openTestEngine } from '../../../test/support/sql/test-run.ts';
 import { type Engine, readRows, type VectorValue } from '../../engine/api.ts';
 
 let engine: Engine;

@@ -3,8 +3,9 @@
  * by name. Functions that need only 64-bit arithmetic are lowered to SQL
  * (analyse/functions/datetime.ts).
  */
-import { floorDiv, floorTo } from '../../base/arithmetic.ts';
+
 import { SEQUENCE_ENTRIES_MAX } from '../../base/limits/query.ts';
+import { floorDiv, floorTo } from '../../base/numbers/arithmetic.ts';
 import { withPatternCache } from '../../base/text/pattern-cache.ts';
 import {
   addMonthsToDays,

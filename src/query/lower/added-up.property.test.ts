@@ -6,7 +6,7 @@
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { scaled } from '../../../test/harness/scale.ts';
-import { lowered, openTestEngine, runLowered } from '../../../test/support/test-run.ts';
+import { lowered, openTestEngine, runLowered } from '../../../test/support/sql/test-run.ts';
 import type { Engine } from '../../engine/api.ts';
 import { queryErrorText } from '../analyse/api.ts';
 

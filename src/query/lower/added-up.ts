@@ -10,7 +10,7 @@
  * If the state is a row, each of its fields must be such a sum.
  */
 import type { FastPaths } from '../../base/fast-paths.ts';
-import { quotedName } from '../../base/sql-quotes.ts';
+import { quotedName } from '../../base/text/sql-quotes.ts';
 import { applyLambda, bound } from '../analyse/functions/sql-text.ts';
 import { anyWithin } from '../analyse/tree.ts';
 import type { ArgumentId, Expression, ExpressionOf } from '../analyse/typed.ts';

@@ -5,7 +5,7 @@
  * scan's columns have the names given in its plan. Result columns are named by position and hold
  * values in physical form (analyse/types.ts).
  */
-import { type SqlTemplate, sqlTemplate } from '../../base/sql-template.ts';
+import { type SqlTemplate, sqlTemplate } from '../../base/text/sql-template.ts';
 import type { PlanContext, PlannedPasses, QueryPlan } from '../plan/api.ts';
 import { EvaluationOrder } from './evaluation-order.ts';
 import { RelationLowering } from './relation.ts';

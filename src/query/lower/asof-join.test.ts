@@ -2,8 +2,8 @@
 
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { listsOf, runPruned } from '../../../test/support/pruned-run.ts';
-import { lowered, openTestEngine } from '../../../test/support/test-run.ts';
+import { listsOf, runPruned } from '../../../test/support/sql/pruned-run.ts';
+import { lowered, openTestEngine } from '../../../test/support/sql/test-run.ts';
 import type { Engine } from '../../engine/api.ts';
 
 let engine: Engine;

@@ -6,9 +6,9 @@
  * inside the parentheses.
  */
 import { assert, assertDefined } from '../../base/assert.ts';
+import { isRandom } from '../analyse/expressions/random-operands.ts';
 import { type AggregatePart, constantsFor } from '../analyse/functions/overload.ts';
 import { bound, raise } from '../analyse/functions/sql-text.ts';
-import { isRandom } from '../analyse/random-operands.ts';
 import { structuralKey } from '../analyse/structural-key.ts';
 import type {
   AggregateCall,

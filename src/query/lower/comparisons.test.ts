@@ -1,6 +1,6 @@
 /** NaN and NULLs inside arrays and rows, in everything that compares. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { lowered, openTestEngine, runLowered } from '../../../test/support/test-run.ts';
+import { lowered, openTestEngine, runLowered } from '../../../test/support/sql/test-run.ts';
 import type { Engine } from '../../engine/api.ts';
 import { queryErrorText } from '../analyse/functions/engine-texts.ts';
 

@@ -15,8 +15,9 @@
  * An expression is pinned by computing it as a column with a call of random(), because DuckDB moves
  * no condition below a volatile column that the condition uses.
  */
+
+import { isRandom } from '../analyse/expressions/random-operands.ts';
 import type { Constants } from '../analyse/functions/overload.ts';
-import { isRandom } from '../analyse/random-operands.ts';
 import { columnsMadeIn, expressionsOf, walk, walkExpression } from '../analyse/tree.ts';
 import type { ColumnId, ComputedColumn, Expression, Relation } from '../analyse/typed.ts';
 import type { PlanContext } from '../plan/api.ts';

@@ -9,7 +9,8 @@
 import { assert, assertNever } from '../../base/assert.ts';
 import { validation } from '../../base/errors.ts';
 import type { FastPaths } from '../../base/fast-paths.ts';
-import { quotedName } from '../../base/sql-quotes.ts';
+import { quotedName } from '../../base/text/sql-quotes.ts';
+import { isRandom, WITH_VALUE } from '../analyse/expressions/random-operands.ts';
 import { castText } from '../analyse/functions/casts.ts';
 import {
   decidedBy,
@@ -21,7 +22,6 @@ import {
 import { type Constants, constantsFor, type SqlTextOf } from '../analyse/functions/overload.ts';
 import { withMemoryCheckEach, withMemoryCheckFor } from '../analyse/functions/sizes.ts';
 import { applyLambda, boundAll, fieldText } from '../analyse/functions/sql-text.ts';
-import { isRandom, WITH_VALUE } from '../analyse/random-operands.ts';
 import type { Column, Comparison, Expression, ExpressionOf, Relation } from '../analyse/typed.ts';
 import { BOOLEAN, physicalFieldNames, physicalType } from '../analyse/types.ts';
 import { columnName } from '../plan/api.ts';

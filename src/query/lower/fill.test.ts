@@ -1,8 +1,8 @@
 /** Tests GROUP BY with aliases and with FILL against a model and hand-computed results. */
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { runPruned } from '../../../test/support/pruned-run.ts';
-import { openTestEngine } from '../../../test/support/test-run.ts';
+import { runPruned } from '../../../test/support/sql/pruned-run.ts';
+import { openTestEngine } from '../../../test/support/sql/test-run.ts';
 import type { Engine } from '../../engine/api.ts';
 
 let engine: Engine;

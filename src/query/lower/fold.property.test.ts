@@ -7,8 +7,8 @@
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { scaled } from '../../../test/harness/scale.ts';
-import { lowered, openTestEngine, runLowered } from '../../../test/support/test-run.ts';
-import { TEST_NOW, TEST_SCHEMA } from '../../../test/support/test-schema.ts';
+import { lowered, openTestEngine, runLowered } from '../../../test/support/sql/test-run.ts';
+import { TEST_NOW, TEST_SCHEMA } from '../../../test/support/sql/test-schema.ts';
 import { assert } from '../../base/assert.ts';
 import type { Engine } from '../../engine/api.ts';
 import { analyse } from '../analyse/api.ts';

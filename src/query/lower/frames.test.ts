@@ -1,6 +1,6 @@
 /** Window frames: how far an offset reaches, and which frames are refused. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { lowered, openTestEngine, runLowered } from '../../../test/support/test-run.ts';
+import { lowered, openTestEngine, runLowered } from '../../../test/support/sql/test-run.ts';
 import type { Engine } from '../../engine/api.ts';
 import { queryErrorText } from '../analyse/functions/engine-texts.ts';
 

@@ -1,7 +1,7 @@
 /** Joins of enough rows for DuckDB to choose its range join. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { lowered, openTestEngine } from '../../../test/support/test-run.ts';
-import { renderSql } from '../../base/sql-template.ts';
+import { lowered, openTestEngine } from '../../../test/support/sql/test-run.ts';
+import { renderSql } from '../../base/text/sql-template.ts';
 import { type Engine, readRows } from '../../engine/api.ts';
 
 let engine: Engine;

@@ -11,9 +11,10 @@
  *     DuckDB 2.0.0 has a third comparison and any other conjunct in a range join, it marks the
  *     wrong rows as matched, and so pads the wrong rows with NULL.
  */
+
+import { isRandom } from '../analyse/expressions/random-operands.ts';
 import { sql } from '../analyse/functions/define.ts';
 import { NAN } from '../analyse/functions/sql-text.ts';
-import { isRandom } from '../analyse/random-operands.ts';
 import { anyWithin, columnsMadeIn, isConstant, mapOperands, subqueryOf } from '../analyse/tree.ts';
 import type { ColumnId, Expression, Relation, RelationOf } from '../analyse/typed.ts';
 import { conjunctsOf, operationOf } from '../plan/api.ts';

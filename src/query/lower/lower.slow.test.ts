@@ -5,8 +5,8 @@ import {
   openTestEngine,
   runLowered,
   type TestRow,
-} from '../../../test/support/test-run.ts';
-import { TEST_NOW } from '../../../test/support/test-schema.ts';
+} from '../../../test/support/sql/test-run.ts';
+import { TEST_NOW } from '../../../test/support/sql/test-schema.ts';
 import type { Engine } from '../../engine/api.ts';
 import { queryErrorText } from '../analyse/functions/engine-texts.ts';
 

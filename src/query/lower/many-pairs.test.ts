@@ -1,6 +1,6 @@
 /** Statements that would not end if DuckDB tried all pairs of 200,000 rows. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { lowered, openTestEngine, runLowered } from '../../../test/support/test-run.ts';
+import { lowered, openTestEngine, runLowered } from '../../../test/support/sql/test-run.ts';
 import type { Engine } from '../../engine/api.ts';
 
 let engine: Engine;

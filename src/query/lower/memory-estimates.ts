@@ -2,7 +2,7 @@
  * Estimates the memory that DuckDB needs for a statement and cannot spill. It matters for tables
  * with hundreds of columns, and for the deduplication of many rewritten rows.
  */
-import { sumOf } from '../../base/arithmetic.ts';
+import { sumOf } from '../../base/numbers/arithmetic.ts';
 import { walk } from '../analyse/tree.ts';
 import type { Relation } from '../analyse/typed.ts';
 import type { QueryPlan, ScanPlan } from '../plan/api.ts';

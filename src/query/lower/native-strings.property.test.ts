@@ -1,12 +1,12 @@
 /** The fast path `native_strings` against the JavaScript functions, on random input. */
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { openTestEngine } from '../../../test/support/test-run.ts';
-import { TEST_NOW, TEST_SCHEMA } from '../../../test/support/test-schema.ts';
+import { openTestEngine } from '../../../test/support/sql/test-run.ts';
+import { TEST_NOW, TEST_SCHEMA } from '../../../test/support/sql/test-schema.ts';
 import { testSeed } from '../../../test/support/test-seed.ts';
 import { type FastPath, FastPaths } from '../../base/fast-paths.ts';
-import { quotedText } from '../../base/sql-quotes.ts';
-import { renderSql } from '../../base/sql-template.ts';
+import { quotedText } from '../../base/text/sql-quotes.ts';
+import { renderSql } from '../../base/text/sql-template.ts';
 import { type Engine, readRows } from '../../engine/api.ts';
 import { analyse } from '../analyse/api.ts';
 import { parseStatement } from '../parse/api.ts';

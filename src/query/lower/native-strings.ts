@@ -8,8 +8,8 @@
  */
 import { type FastPaths, noOtherFields } from '../../base/fast-paths.ts';
 import { VALUE_BYTES_UNCHECKED } from '../../base/limits/query.ts';
-import { quotedText, textLiteral } from '../../base/sql-quotes.ts';
 import { LINE_TERMINATORS } from '../../base/text/java-regexp-class.ts';
+import { quotedText, textLiteral } from '../../base/text/sql-quotes.ts';
 import { isCheap } from '../analyse/functions/sql-text.ts';
 import type { Expression, ExpressionOf, LiteralValue } from '../analyse/typed.ts';
 import { type Re2Pattern, readReplacement, translateToRe2 } from '../functions/api.ts';

@@ -1,6 +1,6 @@
 /** Functions that say so give NULL for an argument that is NULL in a row, whatever the others are. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { lowered, openTestEngine, runLowered } from '../../../test/support/test-run.ts';
+import { lowered, openTestEngine, runLowered } from '../../../test/support/sql/test-run.ts';
 import type { Engine } from '../../engine/api.ts';
 import { documentedFunctions } from '../analyse/functions/registry.ts';
 

@@ -6,9 +6,9 @@
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { scaled } from '../../../test/harness/scale.ts';
-import { isRequested } from '../../../test/support/pruned-run.ts';
-import { lowered, openTestEngine, runLowered } from '../../../test/support/test-run.ts';
-import { TEST_NOW } from '../../../test/support/test-schema.ts';
+import { isRequested } from '../../../test/support/sql/pruned-run.ts';
+import { lowered, openTestEngine, runLowered } from '../../../test/support/sql/test-run.ts';
+import { TEST_NOW } from '../../../test/support/sql/test-schema.ts';
 import type { Engine } from '../../engine/api.ts';
 import type { ScanPlan } from '../plan/api.ts';
 

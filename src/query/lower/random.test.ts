@@ -1,6 +1,6 @@
 /** Random values inside TRY, where DuckDB accepts none. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { lowered, openTestEngine, runLowered } from '../../../test/support/test-run.ts';
+import { lowered, openTestEngine, runLowered } from '../../../test/support/sql/test-run.ts';
 import type { Engine } from '../../engine/api.ts';
 
 let engine: Engine;

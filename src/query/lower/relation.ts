@@ -10,10 +10,10 @@
  * comes from the user. Sub-queries refer to outer columns by the same names.
  */
 import { assertNever } from '../../base/assert.ts';
-import { scanSlot } from '../../base/sql-template.ts';
+import { scanSlot } from '../../base/text/sql-template.ts';
+import { isRandom } from '../analyse/expressions/random-operands.ts';
 import type { Constants } from '../analyse/functions/overload.ts';
 import { fieldText } from '../analyse/functions/sql-text.ts';
-import { isRandom } from '../analyse/random-operands.ts';
 import { anyWithin, operandsOf, subqueryOf } from '../analyse/tree.ts';
 import type {
   Column,

@@ -3,7 +3,7 @@
  * gets the text.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { lowered, openTestEngine, runLowered } from '../../../test/support/test-run.ts';
+import { lowered, openTestEngine, runLowered } from '../../../test/support/sql/test-run.ts';
 import {
   LOWERED_CHARS_MAX,
   SET_PARTS_MAX,

@@ -16,7 +16,7 @@ import {
   SYSTEM_VIEW_CHARS_MAX,
   WINDOWS_MAX,
 } from '../../base/limits/query.ts';
-import { textLiteral } from '../../base/sql-quotes.ts';
+import { textLiteral } from '../../base/text/sql-quotes.ts';
 import type { LiteralValue } from '../analyse/typed.ts';
 import { physicalType, type SqlType } from '../analyse/types.ts';
 

@@ -1,6 +1,6 @@
 /** TIME(p) and TIMESTAMP(p) in casts, which round half up to p digits, and times as texts. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { lowered, openTestEngine, runLowered } from '../../../test/support/test-run.ts';
+import { lowered, openTestEngine, runLowered } from '../../../test/support/sql/test-run.ts';
 import type { Engine } from '../../engine/api.ts';
 import { printDate } from '../functions/date-pattern.ts';
 import { mysqlPattern } from '../functions/date-pattern-mysql.ts';

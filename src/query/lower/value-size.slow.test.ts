@@ -1,8 +1,8 @@
 /** Values whose memory the engine does not count are refused before they are made. */
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { SPILL_FOLDER } from '../../../test/support/spill-folder.ts';
-import { lowered, runLowered } from '../../../test/support/test-run.ts';
+import { SPILL_FOLDER } from '../../../test/support/servers/spill-folder.ts';
+import { lowered, runLowered } from '../../../test/support/sql/test-run.ts';
 import { VALUE_BYTES_UNCHECKED } from '../../base/limits/query.ts';
 import { type Engine, openEngine } from '../../engine/api.ts';
 import { registerFunctions } from '../functions/register-functions.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { printExpression } from '../../../test/support/print/queries.ts';
 import { printStatement } from '../../../test/support/print/statements.ts';
-import { withoutPositions } from '../../../test/support/without-positions.ts';
+import { withoutPositions } from '../../../test/support/sql/without-positions.ts';
 import { SQL_DEPTH_MAX } from '../../base/limits/query.ts';
 import {
   bindParameter,

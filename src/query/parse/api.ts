@@ -4,8 +4,9 @@
  * For invalid input it throws ParseError, which is also the error that the service returns. It
  * throws nothing else, whatever the input.
  */
+
+import { runSteps, type Steps } from '../../base/concurrency/steps.ts';
 import { SQL_DEPTH_MAX } from '../../base/limits/query.ts';
-import { runSteps, type Steps } from '../../base/steps.ts';
 import type { Expression, Position } from './ast.ts';
 import type { AnyStatement } from './ast-definitions.ts';
 import { Cursor } from './cursor.ts';

@@ -10,9 +10,9 @@
  * first error, which may come earlier. Positions count code points, and only LF ends a line.
  */
 
+import type { Steps } from '../../base/concurrency/steps.ts';
 import { ServiceError } from '../../base/errors.ts';
 import { SQL_DEPTH_MAX, TOKENS_PER_TURN } from '../../base/limits/query.ts';
-import type { Steps } from '../../base/steps.ts';
 import type { Position, ShortIntervalUnit } from './ast.ts';
 
 /** The capture groups hold a token's content, in the order in which contentOf() reads them. */

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { scaled } from '../../../test/harness/scale.ts';
 import { printExpression } from '../../../test/support/print/queries.ts';
 import { printStatement } from '../../../test/support/print/statements.ts';
-import { withoutPositions } from '../../../test/support/without-positions.ts';
+import { withoutPositions } from '../../../test/support/sql/without-positions.ts';
 import { parseExpression, parseStatement } from './api.ts';
 import type { Expression, Identifier, Query, Relation, Statement } from './ast.ts';
 

@@ -1,5 +1,5 @@
 /** Parses statements. Input that starts like no known statement is rejected at its first token. */
-import { quotedText } from '../../base/sql-quotes.ts';
+import { quotedText } from '../../base/text/sql-quotes.ts';
 import type {
   Change,
   Expression,

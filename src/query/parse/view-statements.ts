@@ -1,5 +1,5 @@
 /** Parses statements about views, in Trino's syntax. */
-import { quotedName } from '../../base/sql-quotes.ts';
+import { quotedName } from '../../base/text/sql-quotes.ts';
 import type { AnyStatement, CreateView, Downsample } from './ast-definitions.ts';
 import type { Cursor } from './cursor.ts';
 import {

@@ -11,8 +11,8 @@
  * groups are complete, and all groups outside of it come later in the order.
  */
 
-import { floorDiv } from '../../base/arithmetic.ts';
 import { noOtherFields } from '../../base/fast-paths.ts';
+import { floorDiv } from '../../base/numbers/arithmetic.ts';
 import {
   type Aggregate,
   extentsOf,

@@ -8,7 +8,7 @@
  *          └ parquet-scan               and over files
  */
 
-import type { SqlTemplate } from '../../base/sql-template.ts';
+import type { SqlTemplate } from '../../base/text/sql-template.ts';
 import {
   type Exchange,
   exchangesBelow,

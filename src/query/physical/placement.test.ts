@@ -1,8 +1,8 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import { OWNER, START_MS } from '../../../test/support/new-catalog.ts';
-import { type IngestWorld, newIngest } from '../../../test/support/new-ingest.ts';
-import { newMagnetic } from '../../../test/support/new-magnetic.ts';
-import { prepareAtOnce } from '../../../test/support/prepare-at-once.ts';
+import { OWNER, START_MS } from '../../../test/support/components/new-catalog.ts';
+import { type IngestWorld, newIngest } from '../../../test/support/components/new-ingest.ts';
+import { newMagnetic } from '../../../test/support/components/new-magnetic.ts';
+import { prepareAtOnce } from '../../../test/support/sql/prepare-at-once.ts';
 import type { GenerationId, TileId } from '../../base/brand.ts';
 import type { MagneticStore } from '../../magnetic/api.ts';
 import type { Fragment } from '../../operators/api.ts';

@@ -10,8 +10,8 @@
  * them.
  */
 
-import { sumOf } from '../../base/arithmetic.ts';
 import { noOtherFields } from '../../base/fast-paths.ts';
+import { sumOf } from '../../base/numbers/arithmetic.ts';
 import {
   type Aggregate,
   type BySeries,

@@ -1,5 +1,5 @@
 /** Finds what the catalog knows of a listing, so that as few series as possible are read. */
-import { NAME_LABEL, OTHER_LABELS } from '../../base/metric-names.ts';
+import { NAME_LABEL, OTHER_LABELS } from '../../base/rows/metric-names.ts';
 import {
   type Listing,
   labelSources,

@@ -4,15 +4,15 @@
  * other members like those of SQL, within the statement's one snapshot.
  */
 
-import { floorDiv } from '../../base/arithmetic.ts';
-import type { DownsampledField } from '../../base/downsampling.ts';
 import { validation } from '../../base/errors.ts';
-import { ARRIVAL_COLUMN_NAME } from '../../base/hidden-columns.ts';
-import { intersectionOf } from '../../base/intervals.ts';
 import { PROMQL_SELECTORS_MAX } from '../../base/limits/promql.ts';
-import { NAME_LABEL } from '../../base/metric-names.ts';
-import { floorMs, type MsRange } from '../../base/ms-ranges.ts';
-import { SLOT_DIMENSION } from '../../base/names.ts';
+import { floorDiv } from '../../base/numbers/arithmetic.ts';
+import { intersectionOf } from '../../base/numbers/intervals.ts';
+import type { DownsampledField } from '../../base/rows/downsampling.ts';
+import { ARRIVAL_COLUMN_NAME } from '../../base/rows/hidden-columns.ts';
+import { NAME_LABEL } from '../../base/rows/metric-names.ts';
+import { SLOT_DIMENSION } from '../../base/rows/names.ts';
+import { floorMs, type MsRange } from '../../base/time/ms-ranges.ts';
 import {
   downsampledViews,
   type MaterializedView,

@@ -1,7 +1,7 @@
 /** Splits aggregates into two phases. */
 import { noOtherFields } from '../../base/fast-paths.ts';
-import { keyWithArrival, splitKey } from '../analyse/arrival-order.ts';
 import { literal } from '../analyse/build.ts';
+import { keyWithArrival, splitKey } from '../analyse/relations/arrival-order.ts';
 import type { AggregateCall, ComputedColumn, Expression } from '../analyse/typed.ts';
 import { BIGINT } from '../analyse/types.ts';
 import type { GroupReader } from './group-reader.ts';

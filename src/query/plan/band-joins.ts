@@ -8,7 +8,7 @@
  *
  * The original condition stays. The same is done for the condition of a correlated sub-query.
  */
-import { sumOf } from '../../base/arithmetic.ts';
+import { sumOf } from '../../base/numbers/arithmetic.ts';
 import { conjunction, literal } from '../analyse/build.ts';
 import { scalars, sql } from '../analyse/functions/define.ts';
 import { columnsMadeIn, mapInputs } from '../analyse/tree.ts';

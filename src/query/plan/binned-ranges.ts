@@ -1,5 +1,5 @@
 /** Translates a range on the start of a bin into the range of the times in those bins. */
-import { larger } from '../../base/arithmetic.ts';
+import { larger } from '../../base/numbers/arithmetic.ts';
 import { binCeiling, MONTH_MAX } from '../../base/time/bins.ts';
 import { binnedColumn } from '../analyse/api.ts';
 import type { RelationOf } from '../analyse/typed.ts';

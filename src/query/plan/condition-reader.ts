@@ -4,7 +4,7 @@
  * again.
  */
 
-import { likeMatcher } from '../../base/like-matcher.ts';
+import { likeMatcher } from '../../base/text/like-matcher.ts';
 import {
   narrowed,
   type RowFilter,

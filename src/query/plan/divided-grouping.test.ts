@@ -4,7 +4,7 @@
  */
 
 import { expect, test } from 'vitest';
-import { TEST_NOW, TEST_SCHEMA } from '../../../test/support/test-schema.ts';
+import { TEST_NOW, TEST_SCHEMA } from '../../../test/support/sql/test-schema.ts';
 import { FastPaths } from '../../base/fast-paths.ts';
 import { analyse } from '../analyse/api.ts';
 import { parseStatement } from '../parse/api.ts';

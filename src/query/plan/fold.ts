@@ -7,7 +7,7 @@
  * Nothing here throws.
  */
 
-import { floorDiv, floorTo } from '../../base/arithmetic.ts';
+import { floorDiv, floorTo } from '../../base/numbers/arithmetic.ts';
 import { type BinGrid, binStart } from '../../base/time/bins.ts';
 import { addMonthsToDays, NANOS_PER_DAY, UNIT_NANOS } from '../../base/time/calendar.ts';
 import { zoneName } from '../../base/time/zones.ts';

@@ -6,8 +6,8 @@
  *       probe    SELECT DISTINCT id FROM devices WHERE site = 'north'   ──►   r.id IN (…)
  */
 
-import { larger, smaller } from '../../base/arithmetic.ts';
 import { JOIN_KEYS_MAX } from '../../base/limits/query.ts';
+import { larger, smaller } from '../../base/numbers/arithmetic.ts';
 import type { AnalysedQuery } from '../analyse/api.ts';
 import { conjunction } from '../analyse/build.ts';
 import { anyWithin, mapOperands, subqueryOf, walk } from '../analyse/tree.ts';

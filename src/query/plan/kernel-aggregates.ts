@@ -15,7 +15,7 @@ import type {
   RowFilter,
   RowValue,
 } from '../../operators/api.ts';
-import { splitKey } from '../analyse/arrival-order.ts';
+import { splitKey } from '../analyse/relations/arrival-order.ts';
 import type { ColumnRef } from '../analyse/schema-lookup.ts';
 import type { AggregateCall, Expression } from '../analyse/typed.ts';
 import { numberOf } from './condition-reader.ts';

@@ -1,7 +1,7 @@
 /** Tests which groupings a tile scan kernel computes, and which are left to SQL. */
 
 import { expect, test } from 'vitest';
-import { TEST_NOW, TEST_SCHEMA } from '../../../test/support/test-schema.ts';
+import { TEST_NOW, TEST_SCHEMA } from '../../../test/support/sql/test-schema.ts';
 import { FastPaths } from '../../base/fast-paths.ts';
 import { analyse } from '../analyse/api.ts';
 import { parseStatement } from '../parse/api.ts';

@@ -6,7 +6,7 @@
  *   sqlPlan()     the remaining SQL plan, once it is known which of the kernels will run
  */
 
-import { runSteps, type Steps } from '../../base/steps.ts';
+import { runSteps, type Steps } from '../../base/concurrency/steps.ts';
 import { isTopByTime } from '../../operators/api.ts';
 import type { AnalysedQuery } from '../analyse/api.ts';
 import { conjunction } from '../analyse/build.ts';

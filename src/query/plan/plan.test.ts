@@ -1,8 +1,8 @@
 /** Tests what a scan has to read for the text of a query. */
 
 import { describe, expect, test } from 'vitest';
-import { listsOf } from '../../../test/support/pruned-run.ts';
-import { TEST_NOW, TEST_SCHEMA } from '../../../test/support/test-schema.ts';
+import { listsOf } from '../../../test/support/sql/pruned-run.ts';
+import { TEST_NOW, TEST_SCHEMA } from '../../../test/support/sql/test-schema.ts';
 import { FastPaths } from '../../base/fast-paths.ts';
 import { analyse } from '../analyse/api.ts';
 import { parseStatement } from '../parse/api.ts';

@@ -9,13 +9,18 @@
  */
 
 import { narrowed, type TimeRange } from '../../operators/api.ts';
-import { type Compared, comparisonsIn } from '../analyse/conditions.ts';
+import { type Compared, comparisonsIn } from '../analyse/expressions/conditions.ts';
 import type { ColumnRef } from '../analyse/schema-lookup.ts';
 import type { ColumnId, Comparison, Expression, Scan } from '../analyse/typed.ts';
 import { fold } from './fold.ts';
 import type { PlanContext } from './plan-context.ts';
 
-export { type Compared, comparisonsIn, conjunctsOf, isComparison } from '../analyse/conditions.ts';
+export {
+  type Compared,
+  comparisonsIn,
+  conjunctsOf,
+  isComparison,
+} from '../analyse/expressions/conditions.ts';
 
 export type SimplePredicate =
   | ({ readonly kind: 'range'; readonly column: ColumnId } & TimeRange)

@@ -1,6 +1,6 @@
 /** Derives from conditions how far apart two times can be, as in `b BETWEEN a - 5m AND a`. */
 import { narrowed, type TimeRange } from '../../operators/api.ts';
-import { MIRRORED } from '../analyse/conditions.ts';
+import { MIRRORED } from '../analyse/expressions/conditions.ts';
 import type { Constants } from '../analyse/functions/overload.ts';
 import type { ColumnId, Comparison, Expression } from '../analyse/typed.ts';
 import { foldToNanos } from './fold.ts';

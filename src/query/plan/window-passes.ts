@@ -11,8 +11,9 @@
  * DuckDB spills the input of a window to disk, but in a few pieces whose number does not grow with
  * the rows, and each piece must fit in memory. lower/passes.ts generates the SQL.
  */
-import { sumOf } from '../../base/arithmetic.ts';
+
 import { noOtherFields } from '../../base/fast-paths.ts';
+import { sumOf } from '../../base/numbers/arithmetic.ts';
 import { inputsOf } from '../analyse/tree.ts';
 import type { Column, ColumnId, Cte, CteId, Relation, ScanId } from '../analyse/typed.ts';
 import { belongsToSeries } from './kernel-input.ts';

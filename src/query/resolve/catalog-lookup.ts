@@ -6,8 +6,8 @@
 import type { TableId } from '../../base/brand.ts';
 import { type Action, type Caller, tableResource } from '../../base/caller.ts';
 import { validation } from '../../base/errors.ts';
-import { ARRIVAL_COLUMN_ID, HIDDEN_COLUMNS } from '../../base/hidden-columns.ts';
-import { SLOT_DIMENSION } from '../../base/names.ts';
+import { ARRIVAL_COLUMN_ID, HIDDEN_COLUMNS } from '../../base/rows/hidden-columns.ts';
+import { SLOT_DIMENSION } from '../../base/rows/names.ts';
 import {
   type AccountState,
   isDownsampled,
@@ -66,7 +66,8 @@ export class CatalogLookup implements SchemaLookup {
       readonly schema?: string | undefined;
       readonly session?: ClientSession | undefined;
       /**
-       * Whether the statement may refer to the hidden batch load columns (base/hidden-columns.ts).
+       * Whether the statement may refer to the hidden batch load columns
+       * (base/rows/hidden-columns.ts).
        */
       readonly hasLoads?: boolean;
       readonly viewsAs?: ViewMode;

@@ -1,7 +1,7 @@
 /** Finds the tables that have the samples of a table's metrics. */
 import { type Action, tableResource } from '../../base/caller.ts';
 import { validation } from '../../base/errors.ts';
-import { markersOf, NAME_LABEL } from '../../base/metric-names.ts';
+import { markersOf, NAME_LABEL } from '../../base/rows/metric-names.ts';
 import type { TableEntry } from '../../catalog/api.ts';
 import {
   isNumeric,

@@ -8,8 +8,8 @@
  * because the table may still have samples of it, or may have received new ones. The reader then
  * merges the two for each series (promql/storage/mixed-rows.ts).
  */
-import { intersectionOf, unionOf, withoutAll } from '../../base/intervals.ts';
-import type { MsRange } from '../../base/ms-ranges.ts';
+import { intersectionOf, unionOf, withoutAll } from '../../base/numbers/intervals.ts';
+import type { MsRange } from '../../base/time/ms-ranges.ts';
 import {
   backfilledBins,
   binsAround,

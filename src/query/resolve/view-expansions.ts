@@ -6,9 +6,9 @@
  */
 import { assertDefined } from '../../base/assert.ts';
 import { validation } from '../../base/errors.ts';
-import { ARRIVAL_COLUMN_NAME } from '../../base/hidden-columns.ts';
-import { unionOf, withoutAll } from '../../base/intervals.ts';
 import { VIEW_DEPTH_MAX, VIEW_REFERENCES_MAX, VIEW_SCANS_MAX } from '../../base/limits/views.ts';
+import { unionOf, withoutAll } from '../../base/numbers/intervals.ts';
+import { ARRIVAL_COLUMN_NAME } from '../../base/rows/hidden-columns.ts';
 import {
   type AccountState,
   type CatalogState,

@@ -5,13 +5,13 @@
  *     UNION ALL its own query over the source WHERE the time is in a range of live bins
  *     UNION ALL …
  *
- * Which bins are live depends on the catalog's state (catalog/materialized-views.ts), so a plan has
- * to be checked against the state in which its snapshot is taken.
+ * Which bins are live depends on the catalog's state (catalog/views/materialized-views.ts), so a
+ * plan has to be checked against the state in which its snapshot is taken.
  */
 import { assert, assertDefined } from '../../base/assert.ts';
-import { covers, overlaps, withoutAll } from '../../base/intervals.ts';
-import type { MsRange } from '../../base/ms-ranges.ts';
-import { quotedName, quotedText } from '../../base/sql-quotes.ts';
+import { covers, overlaps, withoutAll } from '../../base/numbers/intervals.ts';
+import { quotedName, quotedText } from '../../base/text/sql-quotes.ts';
+import type { MsRange } from '../../base/time/ms-ranges.ts';
 import {
   type CatalogState,
   finalBins,

@@ -16,7 +16,7 @@
 
 import { QUERY_PAGE_BYTES_MAX, SPARE_PAGES_MAX } from '../../base/limits/query.ts';
 import { SECONDS_PER_DAY, splitCells } from '../../base/time/calendar.ts';
-import { movable } from '../../host/thread-messages.ts';
+import { movable } from '../../host/threads/thread-messages.ts';
 import { formatDouble } from '../functions/format-double.ts';
 import { formatDate } from '../functions/format-time.ts';
 

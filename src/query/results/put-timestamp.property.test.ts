@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { fromBigInt } from '../../base/int64.ts';
+import { fromBigInt } from '../../base/numbers/int64.ts';
 import { NANOS_PER_DAY } from '../../base/time/calendar.ts';
 import { formatTimestamp } from '../functions/format-time.ts';
 import { PageBuffer, putTimestamp } from './page-buffer.ts';

@@ -9,10 +9,10 @@
  * If the statement fails, files that were already uploaded stay in the bucket, as in Timestream.
  */
 
-import { sumOf } from '../../base/arithmetic.ts';
 import { assertDefined } from '../../base/assert.ts';
 import { BUCKET_KEY_BYTES_MAX } from '../../base/limits/buckets.ts';
 import { UNLOAD_UPLOADS_MAX } from '../../base/limits/unload.ts';
+import { sumOf } from '../../base/numbers/arithmetic.ts';
 import { randomUuid } from '../../host/random-id.ts';
 import { RunFailure } from '../../operators/api.ts';
 import type { Buckets } from '../../substrate/buckets/api.ts';

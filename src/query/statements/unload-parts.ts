@@ -5,8 +5,9 @@
  *     worker   subplan ─► files ─► the cell's object store
  *     member                              └─► local file ─► unload-pages.ts ─► the bucket
  */
-import { allEnded } from '../../base/all-ended.ts';
+
 import { assert, assertDefined } from '../../base/assert.ts';
+import { allEnded } from '../../base/concurrency/all-ended.ts';
 import { UNLOAD_UPLOADS_MAX } from '../../base/limits/unload.ts';
 import type { Handover, MagneticStore } from '../../magnetic/api.ts';
 import {

@@ -1,6 +1,6 @@
 /** Tests what PrepareQuery says of statements that are extensions of Timestream's language. */
 import { expect, test } from 'vitest';
-import { newCatalog, OWNER } from '../../../test/support/new-catalog.ts';
+import { newCatalog, OWNER } from '../../../test/support/components/new-catalog.ts';
 import { validateStatement } from './validate-statement.ts';
 
 test('EXPLAIN has the column of its plan, and the parameters of its query', async () => {

@@ -1,6 +1,6 @@
 /** Finds the columns and the parameters of a statement without running it, as PrepareQuery does. */
 import type { Action } from '../../base/caller.ts';
-import { runSteps, type Steps } from '../../base/steps.ts';
+import { runSteps, type Steps } from '../../base/concurrency/steps.ts';
 import type { AccountCatalog } from '../../catalog/api.ts';
 import type { AnalysedQuery, ResultColumn } from '../analyse/api.ts';
 import type { ClientSession } from '../analyse/schema-lookup.ts';

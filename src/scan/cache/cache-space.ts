@@ -3,8 +3,8 @@
  * kind is evicted first. It stays in memory while it is being read, even beyond the budget.
  */
 import { LRUCache } from 'lru-cache';
-import type { CacheCounts } from '../../host/cache-counts.ts';
-import type { MemoryPressure } from '../../host/memory-budget.ts';
+import type { MemoryPressure } from '../../host/memory/memory-budget.ts';
+import type { CacheCounts } from '../../host/metrics/cache-counts.ts';
 import type { Timers } from '../../host/timers.ts';
 
 export interface CacheSpaceOptions {

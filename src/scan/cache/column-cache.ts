@@ -10,10 +10,10 @@
  */
 
 import { LRUCache } from 'lru-cache';
-import { sumOf } from '../../base/arithmetic.ts';
 import { OBJECTS_COUNTED_MAX } from '../../base/limits/query.ts';
 import { MEMORY_SLAB_BYTES } from '../../base/limits/store.ts';
-import { CacheCounts } from '../../host/cache-counts.ts';
+import { sumOf } from '../../base/numbers/arithmetic.ts';
+import { CacheCounts } from '../../host/metrics/cache-counts.ts';
 import { nextTurn } from '../../host/timers.ts';
 import type { MagneticStore, PinObject, Requester } from '../../magnetic/api.ts';
 import type { MemoryStore, SharedBlock } from '../../memory/api.ts';

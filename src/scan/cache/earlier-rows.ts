@@ -11,11 +11,11 @@
  * decodes only the rows around its own.
  */
 
-import { allEnded } from '../../base/all-ended.ts';
-import { larger, smaller } from '../../base/arithmetic.ts';
 import type { GenerationId, TileId } from '../../base/brand.ts';
+import { allEnded } from '../../base/concurrency/all-ended.ts';
 import { ServiceError } from '../../base/errors.ts';
-import { LOAD_COLUMN_ID } from '../../base/hidden-columns.ts';
+import { larger, smaller } from '../../base/numbers/arithmetic.ts';
+import { LOAD_COLUMN_ID } from '../../base/rows/hidden-columns.ts';
 import { ALL_TIMES } from '../../base/types.ts';
 import type { CatalogState, TableEntry } from '../../catalog/api.ts';
 import { type MagneticStore, type ReadClaim, Requester } from '../../magnetic/api.ts';

@@ -22,7 +22,7 @@ import {
 } from '../../base/limits/query.ts';
 import { ALL_TIMES, type RowBounds } from '../../base/types.ts';
 import type { Catalog, CatalogChange, CatalogState, TableEntry } from '../../catalog/api.ts';
-import { CacheCounts } from '../../host/cache-counts.ts';
+import { CacheCounts } from '../../host/metrics/cache-counts.ts';
 import type { MagneticStore, ObjectHold } from '../../magnetic/api.ts';
 import { type PinObject, Requester } from '../../magnetic/api.ts';
 import type { MemoryStore, TileImage } from '../../memory/api.ts';

@@ -3,9 +3,10 @@
  * decides whether these rows may replace the objects in a scan. The comparison with the table's
  * tiles is repeated only when they have changed, so a statement does not visit tiles or objects.
  */
-import { larger } from '../../base/arithmetic.ts';
+
 import type { TableId } from '../../base/brand.ts';
 import { noOtherFields } from '../../base/fast-paths.ts';
+import { larger } from '../../base/numbers/arithmetic.ts';
 import type { RowBounds } from '../../base/types.ts';
 import type { RemoteTile, SnapshotStatistics } from '../../memory/api.ts';
 import type { CachedObject, TimeSpan } from '../../operators/api.ts';

@@ -1,9 +1,13 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { START_MS } from '../../../test/support/new-catalog.ts';
-import { type IngestWorld, newIngest, readTile } from '../../../test/support/new-ingest.ts';
-import { newMagnetic } from '../../../test/support/new-magnetic.ts';
-import { writeObject } from '../../../test/support/objects.ts';
-import { SPILL_FOLDER } from '../../../test/support/spill-folder.ts';
+import { START_MS } from '../../../test/support/components/new-catalog.ts';
+import {
+  type IngestWorld,
+  newIngest,
+  readTile,
+} from '../../../test/support/components/new-ingest.ts';
+import { newMagnetic } from '../../../test/support/components/new-magnetic.ts';
+import { writeObject } from '../../../test/support/components/objects.ts';
+import { SPILL_FOLDER } from '../../../test/support/servers/spill-folder.ts';
 import { assertDefined } from '../../base/assert.ts';
 import type { Nanos } from '../../base/brand.ts';
 import type { RowBounds } from '../../base/types.ts';

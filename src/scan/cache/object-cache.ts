@@ -16,11 +16,11 @@
  */
 
 import { LRUCache } from 'lru-cache';
-import { sumOf } from '../../base/arithmetic.ts';
 import { OBJECT_CACHE_USES_MIN, OBJECTS_COUNTED_MAX } from '../../base/limits/query.ts';
 import { MEMORY_SLAB_BYTES } from '../../base/limits/store.ts';
-import { CacheCounts } from '../../host/cache-counts.ts';
-import type { MemoryPressure } from '../../host/memory-budget.ts';
+import { sumOf } from '../../base/numbers/arithmetic.ts';
+import type { MemoryPressure } from '../../host/memory/memory-budget.ts';
+import { CacheCounts } from '../../host/metrics/cache-counts.ts';
 import {
   type MagneticStore,
   type PinObject,

@@ -1,7 +1,7 @@
 /** Opens the splits that are in memory as tiles, and merges the versions of overlapping ones. */
 
-import { sumOf } from '../../base/arithmetic.ts';
 import { KERNEL_CELLS_PER_TURN } from '../../base/limits/query.ts';
+import { sumOf } from '../../base/numbers/arithmetic.ts';
 import { newestVersions, type SnapshotDescriptor, TileReader } from '../../memory/api.ts';
 import {
   isInMemory,

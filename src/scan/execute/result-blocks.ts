@@ -1,6 +1,6 @@
 /** Encodes the rows of a subplan like those that a search has found, so that a scan can read them. */
 import { assert } from '../../base/assert.ts';
-import { viewOf } from '../../base/vector-view.ts';
+import { viewOf } from '../../base/rows/vector-view.ts';
 import type { ResultStream, VectorView } from '../../engine/api.ts';
 import type { FragmentResult, Subplan } from '../../operators/api.ts';
 import { encodeGroups } from '../kernel/groups/encoded-groups.ts';

@@ -1,8 +1,8 @@
 /** Compares streamed scans with DuckDB's own reading of the same file, which has several row groups. */
 
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { newMagnetic } from '../../../test/support/new-magnetic.ts';
-import { objectSplit } from '../../../test/support/objects.ts';
+import { newMagnetic } from '../../../test/support/components/new-magnetic.ts';
+import { objectSplit } from '../../../test/support/components/objects.ts';
 import type { Nanos } from '../../base/brand.ts';
 import { ALL_TIMES, type RowBounds } from '../../base/types.ts';
 import { type Engine, openEngine, readRows } from '../../engine/api.ts';

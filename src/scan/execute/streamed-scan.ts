@@ -9,9 +9,9 @@
  * another reader, so readers cannot deadlock.
  */
 
-import { sumOf } from '../../base/arithmetic.ts';
 import { assertDefined } from '../../base/assert.ts';
 import { STREAMED_BATCH_BYTES } from '../../base/limits/store.ts';
+import { sumOf } from '../../base/numbers/arithmetic.ts';
 import { ROW_BYTES } from '../../codecs/parquet/api.ts';
 import {
   SCAN_NOT_READY,

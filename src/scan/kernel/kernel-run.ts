@@ -10,7 +10,7 @@
  */
 
 import { assertDefined } from '../../base/assert.ts';
-import { GroupTable } from '../../base/group-table.ts';
+import { GroupTable } from '../../base/collections/group-table.ts';
 import {
   COSTS,
   groupsMax,

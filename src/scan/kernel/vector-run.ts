@@ -3,9 +3,9 @@
  * and times like measures, so many short series cost what a few long ones cost.
  */
 
-import { sumOf } from '../../base/arithmetic.ts';
 import { assert } from '../../base/assert.ts';
 import { noOtherFields } from '../../base/fast-paths.ts';
+import { sumOf } from '../../base/numbers/arithmetic.ts';
 import {
   type Reading,
   readsBySeries,

@@ -6,8 +6,8 @@
  * Postings cannot answer NOT and IS NULL, so such conditions take part only in the test.
  */
 
-import { sumOf } from '../../base/arithmetic.ts';
 import { assertDefined } from '../../base/assert.ts';
+import { sumOf } from '../../base/numbers/arithmetic.ts';
 import type { TableEntry } from '../../catalog/api.ts';
 import { scanDictionary } from '../../engine/api.ts';
 import {

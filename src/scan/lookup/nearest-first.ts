@@ -4,7 +4,7 @@
  *
  * No row is in two objects, so the rows that were found in different objects add up.
  */
-import { sumOf } from '../../base/arithmetic.ts';
+import { sumOf } from '../../base/numbers/arithmetic.ts';
 import type { SharedTile } from '../../memory/api.ts';
 import { seriesKeyOf } from '../../operators/api.ts';
 import type { TileObject } from '../../tiles/api.ts';

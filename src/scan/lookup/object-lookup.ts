@@ -4,9 +4,9 @@
  *     series ─► their rows ─► narrowed by time ─► the pages of each column ─► tile
  */
 
-import { allEnded } from '../../base/all-ended.ts';
-import { sumOf } from '../../base/arithmetic.ts';
-import { floorMs } from '../../base/ms-ranges.ts';
+import { allEnded } from '../../base/concurrency/all-ended.ts';
+import { sumOf } from '../../base/numbers/arithmetic.ts';
+import { floorMs } from '../../base/time/ms-ranges.ts';
 import type { RowRange } from '../../codecs/parquet/api.ts';
 import { Validity, type VectorView } from '../../engine/api.ts';
 import {

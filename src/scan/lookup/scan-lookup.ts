@@ -11,8 +11,7 @@
  * be read. They report damage.
  */
 
-import { allEnded } from '../../base/all-ended.ts';
-import { sumOf } from '../../base/arithmetic.ts';
+import { allEnded } from '../../base/concurrency/all-ended.ts';
 import {
   LOOKUP_CELLS_MAX,
   LOOKUP_COLUMN_BYTES_MAX,
@@ -21,6 +20,7 @@ import {
   LOOKUP_TERMS_MAX,
   LOOKUPS_AT_ONCE_MAX,
 } from '../../base/limits/series-index.ts';
+import { sumOf } from '../../base/numbers/arithmetic.ts';
 import {
   type BlockCache,
   type ObjectBlocks,

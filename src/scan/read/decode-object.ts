@@ -10,8 +10,8 @@
  * If an object has a deletion list, both describe its base file, and the deleted rows are skipped.
  */
 
-import { floorDiv, sumOf } from '../../base/arithmetic.ts';
 import { assert, assertDefined } from '../../base/assert.ts';
+import { floorDiv, sumOf } from '../../base/numbers/arithmetic.ts';
 import { ALL_TIMES, type RowBounds } from '../../base/types.ts';
 import type { AbortSignalLike } from '../../engine/api.ts';
 import {

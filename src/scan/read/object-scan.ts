@@ -8,8 +8,8 @@
  *     filter   zone maps decide whole vectors, and conditions narrow the selection of the others
  */
 
-import { sumOf } from '../../base/arithmetic.ts';
 import { CHUNK_ROWS_MAX } from '../../base/limits/store.ts';
+import { sumOf } from '../../base/numbers/arithmetic.ts';
 import type { RowGroup, RowRange } from '../../codecs/parquet/api.ts';
 import { ObjectReader, type ObjectSummary } from '../../magnetic/api.ts';
 import {

@@ -1,6 +1,6 @@
 /** Caches the decoded strings of tiles within one thread, so that queries share them. */
 import { LRUCache } from 'lru-cache';
-import type { Utf8Span } from '../../base/utf8-span.ts';
+import type { Utf8Span } from '../../base/bytes/utf8-span.ts';
 import type { ScanDictionary } from '../../engine/api.ts';
 import type { DictionaryReader } from '../../memory/api.ts';
 

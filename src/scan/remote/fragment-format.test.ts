@@ -8,8 +8,8 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { deserialize } from 'node:v8';
 import { expect, test } from 'vitest';
 import { declaredForm } from '../../../test/support/declared-form.ts';
-import { FIRST_RELEASE } from '../../../test/support/first-release-rows.ts';
-import { ALL_TIME } from '../../../test/support/memory-model.ts';
+import { FIRST_RELEASE } from '../../../test/support/inputs/first-release-rows.ts';
+import { ALL_TIME } from '../../../test/support/models/memory-model.ts';
 import { assertDefined } from '../../base/assert.ts';
 import { createMemoryStore, type TileImage } from '../../memory/api.ts';
 import {

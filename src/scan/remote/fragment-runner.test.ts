@@ -1,7 +1,7 @@
 /** Tests how the fragments of several statements share the threads of a process. */
 
 import { expect, test } from 'vitest';
-import { createRegistry } from '../../host/metrics.ts';
+import { createRegistry } from '../../host/metrics/metrics.ts';
 import {
   type Fragment,
   type FragmentResult,

@@ -15,16 +15,16 @@
  * are workers, so statements are interleaved fairly, and so are accounts (semaphore.ts).
  */
 
-import { allEnded } from '../../base/all-ended.ts';
-import { sumOf } from '../../base/arithmetic.ts';
 import { assertDefined } from '../../base/assert.ts';
 import type { ShardId } from '../../base/brand.ts';
+import { allEnded } from '../../base/concurrency/all-ended.ts';
+import { Semaphore } from '../../base/concurrency/semaphore.ts';
 import {
   OWNER_RESPONSE_MS_MAX,
   REMOTE_ROWS_BYTES_MAX,
   SUBPLANS_RUNNING_MAX,
 } from '../../base/limits/cluster.ts';
-import { Semaphore } from '../../base/semaphore.ts';
+import { sumOf } from '../../base/numbers/arithmetic.ts';
 import { type Catalog, insertsInto } from '../../catalog/api.ts';
 import type { Clock } from '../../host/clock.ts';
 import { abortAfter, nextTurn, type Timers } from '../../host/timers.ts';

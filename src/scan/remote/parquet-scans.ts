@@ -3,8 +3,8 @@
  * it their rows. Only the process that runs the subplan knows its paths, and whether the files fit
  * in its disk cache together.
  */
-import { sumOf } from '../../base/arithmetic.ts';
-import { type SqlTemplate, withRelations } from '../../base/sql-template.ts';
+import { sumOf } from '../../base/numbers/arithmetic.ts';
+import { type SqlTemplate, withRelations } from '../../base/text/sql-template.ts';
 import { boundedRelation, type FileRead, type MagneticStore } from '../../magnetic/api.ts';
 import {
   contentOf,

@@ -2,8 +2,9 @@
  * Assigns each object to a process, by rendezvous hashing. It goes to the same one while that is
  * up, so caches stay warm, and few objects move when a process joins or leaves.
  */
-import { sumOf } from '../../base/arithmetic.ts';
-import { hash32 } from '../../base/hash.ts';
+
+import { hash32 } from '../../base/bytes/hash.ts';
+import { sumOf } from '../../base/numbers/arithmetic.ts';
 
 export interface Sharing {
   /** Names of the processes that read objects for each other. */

@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest';
 import type { GenerationId, LogIndex, Nanos, ShardId, TableId } from '../../base/brand.ts';
-import { createRegistry } from '../../host/metrics.ts';
+import { createRegistry } from '../../host/metrics/metrics.ts';
 import {
   aggregateOf,
   type Fragment,

@@ -8,11 +8,11 @@
  * when the statement is cancelled, or when a response shows that it must run in a different way.
  */
 
-import { sumOf } from '../../base/arithmetic.ts';
 import { assertDefined } from '../../base/assert.ts';
 import type { LogIndex, ShardId } from '../../base/brand.ts';
 import { ServiceError } from '../../base/errors.ts';
 import { READ_BARRIER_MS_MAX, SHARD_WATCH_MS } from '../../base/limits/cluster.ts';
+import { sumOf } from '../../base/numbers/arithmetic.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Logger } from '../../host/logger.ts';
 import type { Timers } from '../../host/timers.ts';

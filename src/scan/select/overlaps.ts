@@ -12,19 +12,19 @@
  */
 
 import { LRUCache } from 'lru-cache';
-import { larger, smaller } from '../../base/arithmetic.ts';
 import { assertDefined } from '../../base/assert.ts';
 import type { GenerationId, TileId } from '../../base/brand.ts';
+import { SerialQueue } from '../../base/concurrency/serial-queue.ts';
 import {
   OBJECTS_COUNTED_MAX,
   OVERLAP_SERIES_MAX,
   SERIES_TIMES_BYTES_MAX,
 } from '../../base/limits/query.ts';
-import { SerialQueue } from '../../base/serial-queue.ts';
+import { larger, smaller } from '../../base/numbers/arithmetic.ts';
 import { ALL_TIMES } from '../../base/types.ts';
 import type { Catalog, TableSchema } from '../../catalog/api.ts';
-import { CacheCounts } from '../../host/cache-counts.ts';
-import type { Disk } from '../../host/disk.ts';
+import type { Disk } from '../../host/files/disk.ts';
+import { CacheCounts } from '../../host/metrics/cache-counts.ts';
 import {
   fetchBy,
   type MagneticStore,

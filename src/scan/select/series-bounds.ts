@@ -1,6 +1,7 @@
 /** Bounds a few series by the values of their keys, so that the tile index can prune by them. */
-import { sumOf } from '../../base/arithmetic.ts';
+
 import { OVERLAP_SERIES_MAX } from '../../base/limits/query.ts';
+import { sumOf } from '../../base/numbers/arithmetic.ts';
 import type { RowBounds } from '../../base/types.ts';
 import { type SealedSeries, type Slabs, TileReader, type TileSnapshot } from '../../memory/api.ts';
 

@@ -1,7 +1,7 @@
 /** Tests which sources a scan reads, and which of them overlap. Times are small numbers. */
 import { describe, expect, test } from 'vitest';
 import type { GenerationId, Nanos, TableId, TileId } from '../../base/brand.ts';
-import { hash32 } from '../../base/hash.ts';
+import { hash32 } from '../../base/bytes/hash.ts';
 import type { RowBounds } from '../../base/types.ts';
 import type { PartitionKey, TableEntry } from '../../catalog/api.ts';
 import { TableSchema } from '../../catalog/api.ts';

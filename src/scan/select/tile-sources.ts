@@ -19,10 +19,10 @@
  * has it as its own last row. An object is left out if a later one has the same series.
  */
 
-import { larger, smaller } from '../../base/arithmetic.ts';
 import { assertDefined } from '../../base/assert.ts';
 import type { GenerationId, Nanos } from '../../base/brand.ts';
 import { PARTITION_KEYS_PRUNED_MAX } from '../../base/limits/write.ts';
+import { larger, smaller } from '../../base/numbers/arithmetic.ts';
 import type { RowBounds } from '../../base/types.ts';
 import type { TableEntry } from '../../catalog/api.ts';
 import type { RemoteTile, SharedTile, TileSnapshot } from '../../memory/api.ts';

@@ -6,8 +6,8 @@
  *
  * All other objects stay as they are, and keep their caches and summaries. Pure.
  */
-import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../../base/hidden-columns.ts';
-import { msRangeOf } from '../../base/ms-ranges.ts';
+import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../../base/rows/hidden-columns.ts';
+import { msRangeOf } from '../../base/time/ms-ranges.ts';
 import { mayHaveSealed, type OpenInsert } from '../../catalog/api.ts';
 import type { Tile, TileObject, Visibility } from '../../tiles/api.ts';
 

@@ -1,7 +1,7 @@
 /** Tests that a snapshot stays consistent if its table changes while remote rows are fetched. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { Database } from '../../../test/differential/database.ts';
-import { type Row, write } from '../../../test/support/random-statements.ts';
+import { type Row, write } from '../../../test/support/sql/random-statements.ts';
 
 const ROWS = Array.from({ length: 100 }, (_, at): Row => {
   const cells = [{ Name: 'b', Type: 'BIGINT', Value: '1' }];

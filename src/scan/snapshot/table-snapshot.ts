@@ -13,9 +13,9 @@
  * (remote/send-fragments.ts).
  */
 
-import { larger } from '../../base/arithmetic.ts';
 import { assertDefined } from '../../base/assert.ts';
 import type { GenerationId, LogIndex, Nanos, TableId } from '../../base/brand.ts';
+import { larger } from '../../base/numbers/arithmetic.ts';
 import type { RowBounds } from '../../base/types.ts';
 import {
   type CatalogState,

@@ -9,9 +9,9 @@
  * either, and their snapshot is taken at once.
  */
 import type { LogIndex, ShardId } from '../../base/brand.ts';
+import { type Waits, waitFor } from '../../base/concurrency/waits.ts';
 import { ServiceError } from '../../base/errors.ts';
 import { SNAPSHOT_TRIES_MAX } from '../../base/limits/cluster.ts';
-import { type Waits, waitFor } from '../../base/waits.ts';
 import { type Catalog, mayHaveSealed, type OpenInsert } from '../../catalog/api.ts';
 import type { ManifestHold } from '../../magnetic/api.ts';
 import type { MemoryStore } from '../../memory/api.ts';

@@ -7,7 +7,7 @@ import { needs } from '../../../test/harness/needs.ts';
 import { QUIET_CONNECTIONS_WITHOUT_THREADS } from '../../base/limits/requests.ts';
 import { systemClock } from '../../host/clock.ts';
 import { readConfig } from '../../host/config/config.ts';
-import { createRegistry } from '../../host/metrics.ts';
+import { createRegistry } from '../../host/metrics/metrics.ts';
 import { RequestThreads, requestThreadsOf } from './request-threads.ts';
 import type { ThreadDeps } from './running-thread.ts';
 

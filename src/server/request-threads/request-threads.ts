@@ -7,7 +7,6 @@
  */
 import type { Socket } from 'node:net';
 import { availableParallelism } from 'node:os';
-import { sumOf } from '../../base/arithmetic.ts';
 import {
   CONNECTION_BURST_MS,
   CONNECTIONS_IN_TRANSIT_MAX,
@@ -16,13 +15,14 @@ import {
   QUIET_CONNECTIONS_WITHOUT_THREADS,
   REQUEST_THREAD_RESTART_MS,
 } from '../../base/limits/requests.ts';
+import { sumOf } from '../../base/numbers/arithmetic.ts';
 import { ManualClock, systemClock } from '../../host/clock.ts';
 import type { Config } from '../../host/config/config.ts';
 import { requestThreadCount } from '../../host/config/memory-plan.ts';
-import { sumSamples, withoutGauges } from '../../host/metric-samples.ts';
-import { addSampleSource } from '../../host/metrics.ts';
-import { seriesCaches } from '../../host/series-cache-limits.ts';
-import { canPostSockets } from '../../host/thread-messages.ts';
+import { seriesCaches } from '../../host/memory/series-cache-limits.ts';
+import { sumSamples, withoutGauges } from '../../host/metrics/metric-samples.ts';
+import { addSampleSource } from '../../host/metrics/metrics.ts';
+import { canPostSockets } from '../../host/threads/thread-messages.ts';
 import type { KeyPair } from '../../host/tls/certificate.ts';
 import type { ServingThreads } from '../../http/api-server.ts';
 import { decodedWritesCounter } from '../../http/metrics.ts';

@@ -6,12 +6,12 @@ import {
   type BucketsUnderTest,
   contentOf,
   describeBuckets,
-} from '../../../test/support/buckets-contract.ts';
-import { FaultyDisk } from '../../../test/support/faulty-disk.ts';
-import { text } from '../../../test/support/objects-contract.ts';
+} from '../../../test/support/contracts/buckets-contract.ts';
+import { text } from '../../../test/support/contracts/objects-contract.ts';
+import { FaultyDisk } from '../../../test/support/faults/faulty-disk.ts';
 import { seededRandom } from '../../../test/support/seeded-random.ts';
-import { writeWhole } from '../../host/disk.ts';
-import { nodeDisk } from '../../host/node-disk.ts';
+import { writeWhole } from '../../host/files/disk.ts';
+import { nodeDisk } from '../../host/files/node-disk.ts';
 import { systemRandom } from '../../host/random.ts';
 import { DirectoryBuckets } from './directory-buckets.ts';
 

@@ -11,8 +11,8 @@
  * The buckets of accounts other than the default one are in `<dir>/.accounts/<account>/`.
  */
 import { assert } from '../../base/assert.ts';
+import { KeyedQueue } from '../../base/concurrency/serial-queue.ts';
 import { BUCKET_KEY_BYTES_MAX } from '../../base/limits/buckets.ts';
-import { KeyedQueue } from '../../base/serial-queue.ts';
 import {
   copyWhole,
   type Disk,
@@ -23,9 +23,9 @@ import {
   parentDirectory,
   removeIfThere,
   writeWhole,
-} from '../../host/disk.ts';
-import { DurableDirectories } from '../../host/durable-directories.ts';
-import { removeDirectory } from '../../host/scratch-directory.ts';
+} from '../../host/files/disk.ts';
+import { DurableDirectories } from '../../host/files/durable-directories.ts';
+import { removeDirectory } from '../../host/files/scratch-directory.ts';
 import {
   BucketError,
   type BucketFile,

@@ -1,5 +1,5 @@
 /** Reads an open file in chunks. */
-import type { DiskFile } from '../../host/disk.ts';
+import type { DiskFile } from '../../host/files/disk.ts';
 import type { ByteRange } from './buckets.ts';
 
 const CHUNK_BYTES = 256 * 1024;

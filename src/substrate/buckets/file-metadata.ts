@@ -17,7 +17,7 @@ import {
   ifMissing,
   parentDirectory,
   readWhole,
-} from '../../host/disk.ts';
+} from '../../host/files/disk.ts';
 
 /** Headers that S3 stores with a file, keyed by lower-case name. */
 export type FileHeaders = Readonly<Record<string, string>>;

@@ -2,7 +2,7 @@
  * Lists the keys in a bucket's directory in UTF-8 byte order, skipping subdirectories that cannot
  * contain a match.
  */
-import { type Disk, ifMissing } from '../../host/disk.ts';
+import { type Disk, ifMissing } from '../../host/files/disk.ts';
 import { extendKeyPrefix, type KeyPrefix, pathOfKey } from './key-path.ts';
 
 export interface KeyFilter {

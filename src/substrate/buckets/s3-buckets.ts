@@ -8,7 +8,7 @@ import { createHash } from 'node:crypto';
 import { GetObjectCommand, ListObjectsV2Command, PutObjectCommand } from '@aws-sdk/client-s3';
 import { BUCKET_READ_TRIES_MAX } from '../../base/limits/buckets.ts';
 import { OBJECT_PART_BYTES } from '../../base/limits/substrate.ts';
-import type { Disk } from '../../host/disk.ts';
+import type { Disk } from '../../host/files/disk.ts';
 import { type Random, randomHex } from '../../host/random.ts';
 import type { Timers } from '../../host/timers.ts';
 import {

@@ -8,9 +8,9 @@ import {
   isOtherFileSystem,
   makeDurableDirectory,
   removeIfThere,
-} from '../../host/disk.ts';
+} from '../../host/files/disk.ts';
+import { removeDirectory } from '../../host/files/scratch-directory.ts';
 import { type Random, randomHex } from '../../host/random.ts';
-import { removeDirectory } from '../../host/scratch-directory.ts';
 import { BucketError } from './buckets.ts';
 import { bytesOf } from './file-bytes.ts';
 

@@ -25,12 +25,12 @@ import {
 import { headers, type MsgHdrs } from '@nats-io/transport-node';
 import { assertDefined } from '../../base/assert.ts';
 import type { LogIndex } from '../../base/brand.ts';
+import { SerialQueue } from '../../base/concurrency/serial-queue.ts';
 import {
   METADATA_FOLLOW_CHECK_MS,
   METADATA_KEPT_RECORDS,
   NATS_ATTEMPT_MS_MAX,
 } from '../../base/limits/substrate.ts';
-import { SerialQueue } from '../../base/serial-queue.ts';
 import { UnusableDependency } from '../../base/unusable-dependency.ts';
 import { systemClock } from '../../host/clock.ts';
 import { systemRandom } from '../../host/random.ts';

@@ -1,9 +1,9 @@
 import { describe, expect, it, vi } from 'vitest';
-import { add, model, type Rec, type State } from '../../../test/support/counters.ts';
-import { FaultyDisk } from '../../../test/support/faulty-disk.ts';
+import { add, model, type Rec, type State } from '../../../test/support/components/counters.ts';
+import { newSharedLog } from '../../../test/support/components/shared-log.ts';
+import { describeSharedMetadata } from '../../../test/support/contracts/shared-metadata.ts';
+import { FaultyDisk } from '../../../test/support/faults/faulty-disk.ts';
 import { seededRandom } from '../../../test/support/seeded-random.ts';
-import { newSharedLog } from '../../../test/support/shared-log.ts';
-import { describeSharedMetadata } from '../../../test/support/shared-metadata.ts';
 import type { LogIndex } from '../../base/brand.ts';
 import { systemClock } from '../../host/clock.ts';
 import type { Random } from '../../host/random.ts';

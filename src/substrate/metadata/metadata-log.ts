@@ -14,13 +14,13 @@
 
 import { assert } from '../../base/assert.ts';
 import type { LogIndex } from '../../base/brand.ts';
+import { SerialQueue } from '../../base/concurrency/serial-queue.ts';
 import {
   METADATA_CHANGE_TRIES_MAX,
   METADATA_RESEND_MS,
   METADATA_SNAPSHOT_BYTES,
   METADATA_SNAPSHOT_RECORDS,
 } from '../../base/limits/substrate.ts';
-import { SerialQueue } from '../../base/serial-queue.ts';
 import { systemTimers, type Timers } from '../../host/timers.ts';
 import type { Objects } from '../objects/api.ts';
 import type { Log, LogEntry } from '../wal/api.ts';

@@ -11,8 +11,8 @@
  */
 import { crc32 } from 'node:zlib';
 import type { LogIndex } from '../../base/brand.ts';
-import { jsonPieces } from '../../base/lazy-json.ts';
 import { METADATA_RECORD_BYTES_MAX } from '../../base/limits/substrate.ts';
+import { jsonPieces } from '../../base/text/lazy-json.ts';
 import { nextTurn } from '../../host/timers.ts';
 import {
   MetadataDamaged,

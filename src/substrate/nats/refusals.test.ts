@@ -12,7 +12,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createServer as createTlsServer } from 'node:tls';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { type Authority, type KeyPair, newAuthority } from '../../../test/support/certificates.ts';
+import {
+  type Authority,
+  type KeyPair,
+  newAuthority,
+} from '../../../test/support/servers/certificates.ts';
 import { NATS_PAYLOAD_BYTES_MIN } from '../../base/limits/substrate.ts';
 import { systemClock } from '../../host/clock.ts';
 import type { Certificate } from '../../host/tls/certificate.ts';

@@ -1,11 +1,11 @@
-/** Webhooks over HTTPS; what is sent otherwise is seen in test/e2e/notifications.test.ts. */
+/** Webhooks over HTTPS; what is sent otherwise is seen in test/e2e/jobs/notifications.test.ts. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { type Authority, newAuthority } from '../../../test/support/certificates.ts';
+import { type Authority, newAuthority } from '../../../test/support/servers/certificates.ts';
 import { systemClock } from '../../host/clock.ts';
 import { WebhookReceiver } from './webhook-receiver.ts';
 

@@ -13,7 +13,7 @@
  */
 import { createHmac } from 'node:crypto';
 import type { Clock } from '../../host/clock.ts';
-import { Outgoing } from '../../host/outgoing.ts';
+import { Outgoing } from '../../host/network/outgoing.ts';
 import type { Delivery, Notification, Receiver } from './receiver.ts';
 
 export interface WebhookOptions {

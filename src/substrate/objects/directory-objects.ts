@@ -19,8 +19,8 @@ import {
   parentDirectory,
   removeIfThere,
   writeWhole,
-} from '../../host/disk.ts';
-import { DurableDirectories } from '../../host/durable-directories.ts';
+} from '../../host/files/disk.ts';
+import { DurableDirectories } from '../../host/files/durable-directories.ts';
 import { type Random, randomHex } from '../../host/random.ts';
 import { checkObjectKey, type PutOutcome, type ReplaceableObjects } from './objects.ts';
 import { ReadOnlyDirectoryObjects } from './read-only-directory-objects.ts';

@@ -1,5 +1,5 @@
 /** Objects in memory, for --in-memory and for tests. They do not survive the process. */
-import { type Disk, readWhole, writeWhole } from '../../host/disk.ts';
+import { type Disk, readWhole, writeWhole } from '../../host/files/disk.ts';
 import { checkObjectKey, type PutOutcome, type RangedObjects } from './objects.ts';
 
 export class InMemoryObjects implements RangedObjects {

@@ -2,14 +2,14 @@
 import { mkdtemp, readdir, rm, utimes, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { afterEach, describe, expect, it } from 'vitest';
-import { FaultyDisk } from '../../../test/support/faulty-disk.ts';
 import {
   describeObjects,
   type ObjectsUnderTest,
   text,
-} from '../../../test/support/objects-contract.ts';
+} from '../../../test/support/contracts/objects-contract.ts';
+import { FaultyDisk } from '../../../test/support/faults/faulty-disk.ts';
 import { seededRandom } from '../../../test/support/seeded-random.ts';
-import { nodeDisk } from '../../host/node-disk.ts';
+import { nodeDisk } from '../../host/files/node-disk.ts';
 import { systemRandom } from '../../host/random.ts';
 import { DirectoryObjects, InMemoryObjects } from './api.ts';
 

@@ -2,7 +2,7 @@
  * Read-only access to objects stored as files: the key `a/b.parquet` is `<dir>/a/b.parquet`. Hidden
  * directories, such as the staging directory, contain no objects.
  */
-import { type Disk, type DiskEntry, ifMissing, readWhole } from '../../host/disk.ts';
+import { type Disk, type DiskEntry, ifMissing, readWhole } from '../../host/files/disk.ts';
 import { checkObjectKey, type StoredObjects } from './objects.ts';
 
 export class ReadOnlyDirectoryObjects implements StoredObjects {

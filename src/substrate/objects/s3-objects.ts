@@ -21,9 +21,9 @@ import {
   ListObjectsV2Command,
   PutObjectCommand,
 } from '@aws-sdk/client-s3';
-import { sumOf } from '../../base/arithmetic.ts';
 import { OBJECT_PART_BYTES } from '../../base/limits/substrate.ts';
-import { type Disk, type DiskFile, readWhole, removeIfThere } from '../../host/disk.ts';
+import { sumOf } from '../../base/numbers/arithmetic.ts';
+import { type Disk, type DiskFile, readWhole, removeIfThere } from '../../host/files/disk.ts';
 import { type Random, randomHex } from '../../host/random.ts';
 import type { Timers } from '../../host/timers.ts';
 import { checkBucketPermissions, requirePermission } from './bucket-permissions.ts';

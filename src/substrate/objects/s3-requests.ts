@@ -17,6 +17,7 @@ import {
   type HeadObjectOutput,
   S3Client,
 } from '@aws-sdk/client-s3';
+import { Semaphore } from '../../base/concurrency/semaphore.ts';
 import {
   OBJECT_CONNECT_MS_MAX,
   OBJECT_CONNECTIONS_MAX,
@@ -24,7 +25,6 @@ import {
   OBJECT_RETRY_MS_MAX,
   OBJECT_SILENCE_MS_MAX,
 } from '../../base/limits/substrate.ts';
-import { Semaphore } from '../../base/semaphore.ts';
 import { backoffDelayMs } from '../../host/backoff.ts';
 import type { Timers } from '../../host/timers.ts';
 import { isNoSuchKey, UnverifiedResponse, verifyResponses } from './s3-responses.ts';

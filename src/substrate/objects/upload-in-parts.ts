@@ -14,9 +14,9 @@ import {
   type CreateMultipartUploadRequest,
   UploadPartCommand,
 } from '@aws-sdk/client-s3';
-import { allEnded } from '../../base/all-ended.ts';
+import { allEnded } from '../../base/concurrency/all-ended.ts';
 import { OBJECT_PART_BYTES } from '../../base/limits/substrate.ts';
-import type { DiskFile } from '../../host/disk.ts';
+import type { DiskFile } from '../../host/files/disk.ts';
 import type { S3Requests } from './s3-requests.ts';
 
 export interface PutTarget {

@@ -10,8 +10,8 @@
  * written once per segment. A data directory from a release without extents gets one at its first
  * startup. An unreadable record is treated as missing.
  */
-import { SerialQueue } from '../../base/serial-queue.ts';
-import { type Disk, ifMissing, readWhole, replaceWhole } from '../../host/disk.ts';
+import { SerialQueue } from '../../base/concurrency/serial-queue.ts';
+import { type Disk, ifMissing, readWhole, replaceWhole } from '../../host/files/disk.ts';
 import { LogIncomplete } from './log.ts';
 
 export interface LogExtent {

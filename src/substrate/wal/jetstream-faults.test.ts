@@ -6,7 +6,7 @@
  */
 import { describe, expect, it } from 'vitest';
 import { testSetting } from '../../../test/harness/environment.ts';
-import { FaultyLane, VirtualTime } from '../../../test/support/jetstream-faults.ts';
+import { FaultyLane, VirtualTime } from '../../../test/support/faults/jetstream-faults.ts';
 import { seededRandom } from '../../../test/support/seeded-random.ts';
 import { testSeed } from '../../../test/support/test-seed.ts';
 import type { LogIndex } from '../../base/brand.ts';

@@ -1,6 +1,6 @@
 /** Tests damage, failures and power failures of local logs on a simulated disk. */
 import { describe, expect, it } from 'vitest';
-import { FaultyDisk, type Loss } from '../../../test/support/faulty-disk.ts';
+import { FaultyDisk, type Loss } from '../../../test/support/faults/faulty-disk.ts';
 import { seededRandom } from '../../../test/support/seeded-random.ts';
 import type { LogIndex } from '../../base/brand.ts';
 import { systemClock } from '../../host/clock.ts';

@@ -17,7 +17,7 @@
  * The data directory's lease is checked before each write, and again before the appends resolve. A
  * process that was suspended waits there until it has confirmed that it still holds the lease. If
  * another process has taken over, it neither writes nor acknowledges anything
- * (host/directory-lock.ts).
+ * (host/files/directory-lock.ts).
  *
  * log-format.ts describes the file format, and recover.ts the recovery. Segments are not
  * preallocated: that would make a single writer up to a third faster, but every byte would be
@@ -25,15 +25,15 @@
  */
 import { assert } from '../../base/assert.ts';
 import type { LogIndex } from '../../base/brand.ts';
+import { SerialQueue } from '../../base/concurrency/serial-queue.ts';
 import {
   LOG_ENTRY_BYTES_MAX,
   LOG_GATHER_MS,
   LOG_QUEUE_BYTES_MAX,
 } from '../../base/limits/substrate.ts';
-import { SerialQueue } from '../../base/serial-queue.ts';
 import type { Clock } from '../../host/clock.ts';
-import type { WriterLease } from '../../host/directory-lock.ts';
-import { type Disk, type DiskFile, ifMissing } from '../../host/disk.ts';
+import type { WriterLease } from '../../host/files/directory-lock.ts';
+import { type Disk, type DiskFile, ifMissing } from '../../host/files/disk.ts';
 import { nextTurn } from '../../host/timers.ts';
 import { AppendGroup, ChunkPool } from './append-group.ts';
 import type { ExtentRecord } from './extent.ts';

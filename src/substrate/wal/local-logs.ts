@@ -1,16 +1,16 @@
 /**
  * The logs of one data directory, each in its own subdirectory: `<dir>/<name>/<segments>`.
  *
- * Two processes never share a data directory (host/directory-lock.ts). Reopening a log that is
- * already open in this process fences the earlier owner: it flushes the entries it has accepted and
- * rejects new ones, and only then is the log recovered for the new owner.
+ * Two processes never share a data directory (host/files/directory-lock.ts). Reopening a log that
+ * is already open in this process fences the earlier owner: it flushes the entries it has accepted
+ * and rejects new ones, and only then is the log recovered for the new owner.
  */
 import { assert } from '../../base/assert.ts';
 import type { LogIndex } from '../../base/brand.ts';
 import { LOG_SEGMENT_BYTES } from '../../base/limits/substrate.ts';
 import type { Clock } from '../../host/clock.ts';
-import type { WriterLease } from '../../host/directory-lock.ts';
-import { type Disk, makeDurableDirectory, parentDirectory } from '../../host/disk.ts';
+import type { WriterLease } from '../../host/files/directory-lock.ts';
+import { type Disk, makeDurableDirectory, parentDirectory } from '../../host/files/disk.ts';
 import type { Random } from '../../host/random.ts';
 import { ExtentRecord } from './extent.ts';
 import { LocalLog } from './local-log.ts';

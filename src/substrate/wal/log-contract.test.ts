@@ -1,12 +1,12 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { afterEach, describe, expect, it } from 'vitest';
-import { FaultyDisk } from '../../../test/support/faulty-disk.ts';
-import { describeLog } from '../../../test/support/log-contract.ts';
+import { describeLog } from '../../../test/support/contracts/log-contract.ts';
+import { FaultyDisk } from '../../../test/support/faults/faulty-disk.ts';
 import { seededRandom } from '../../../test/support/seeded-random.ts';
 import { LOG_ENTRY_BYTES_MAX, LOG_QUEUE_BYTES_MAX } from '../../base/limits/substrate.ts';
 import { systemClock } from '../../host/clock.ts';
-import { nodeDisk } from '../../host/node-disk.ts';
+import { nodeDisk } from '../../host/files/node-disk.ts';
 import { systemRandom } from '../../host/random.ts';
 import { InMemoryLogs, LocalLogs, type Logs } from './api.ts';
 

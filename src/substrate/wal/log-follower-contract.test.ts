@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { describeFollower } from '../../../test/support/log-follower-contract.ts';
+import { describeFollower } from '../../../test/support/contracts/log-follower-contract.ts';
 import type { LogIndex } from '../../base/brand.ts';
 import { InMemoryLogs, LogTrimmed } from './api.ts';
 

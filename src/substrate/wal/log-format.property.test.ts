@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { FaultyDisk } from '../../../test/support/faulty-disk.ts';
+import { FaultyDisk } from '../../../test/support/faults/faulty-disk.ts';
 import {
   decodeEntryHeader,
   decodeSegmentHeader,

@@ -1,6 +1,6 @@
 /** WAL metrics, updated through a LogObserver. */
-import { Counter, Histogram } from '../../host/hot-metrics.ts';
-import type { Registry } from '../../host/metrics.ts';
+import { Counter, Histogram } from '../../host/metrics/hot-metrics.ts';
+import type { Registry } from '../../host/metrics/metrics.ts';
 import type { LogObserver } from './log.ts';
 
 const SYNC_BUCKETS = [0.0001, 0.0002, 0.0005, 0.001, 0.002, 0.005, 0.01, 0.05, 0.25, 1];

@@ -9,7 +9,7 @@
  * failed, after which Linux marks the pages clean. That group is therefore rewritten and synced
  * here, before any reader depends on it.
  */
-import type { Disk, DiskFile } from '../../host/disk.ts';
+import type { Disk, DiskFile } from '../../host/files/disk.ts';
 import { checkEpoch, checkHeader, checkSegment, type SegmentError } from './check-segment.ts';
 import { type LogExtent, missingEnds } from './extent.ts';
 import { LogCorruption, LogIncomplete, type LogRecovery } from './log.ts';

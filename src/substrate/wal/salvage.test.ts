@@ -2,7 +2,7 @@
  * Tests accepted losses: the remaining entries keep their indexes, and the log can be opened again.
  */
 import { describe, expect, it } from 'vitest';
-import { FaultyDisk } from '../../../test/support/faulty-disk.ts';
+import { FaultyDisk } from '../../../test/support/faults/faulty-disk.ts';
 import { seededRandom } from '../../../test/support/seeded-random.ts';
 import { systemClock } from '../../host/clock.ts';
 import { LocalLogs, type Log, type LogLoss, lossOf } from './api.ts';

@@ -15,7 +15,7 @@ import {
   parentDirectory,
   readWhole,
   replaceWhole,
-} from '../../host/disk.ts';
+} from '../../host/files/disk.ts';
 import { checkHeader, checkSegment } from './check-segment.ts';
 import type { ExtentRecord } from './extent.ts';
 import type { LogLoss } from './log.ts';

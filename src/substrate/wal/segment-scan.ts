@@ -6,7 +6,7 @@
  * recovery and the reader of the log decide whether this is a torn tail or damage.
  */
 import type { LogIndex } from '../../base/brand.ts';
-import type { DiskFile } from '../../host/disk.ts';
+import type { DiskFile } from '../../host/files/disk.ts';
 import type { LogEntry } from './log.ts';
 import {
   decodeEntryHeader,

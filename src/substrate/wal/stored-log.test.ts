@@ -2,11 +2,11 @@
  * Compares the examination of a damaged log with opening it, and checks that it changes nothing.
  */
 import { describe, expect, it } from 'vitest';
-import { FaultyDisk } from '../../../test/support/faulty-disk.ts';
+import { FaultyDisk } from '../../../test/support/faults/faulty-disk.ts';
 import { seededRandom } from '../../../test/support/seeded-random.ts';
 import type { LogIndex } from '../../base/brand.ts';
 import { systemClock } from '../../host/clock.ts';
-import { type Disk, readWhole } from '../../host/disk.ts';
+import { type Disk, readWhole } from '../../host/files/disk.ts';
 import { examineLog, LocalLogs, type Log, readStoredLog, type StoredLog } from './api.ts';
 import { entryBytes, SEGMENT_HEADER_BYTES } from './log-format.ts';
 

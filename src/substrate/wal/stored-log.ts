@@ -6,7 +6,7 @@
  * of the log, and a torn tail is a write in progress. Segments truncated meanwhile are omitted.
  */
 import type { LogIndex } from '../../base/brand.ts';
-import { type Disk, ifMissing } from '../../host/disk.ts';
+import { type Disk, ifMissing } from '../../host/files/disk.ts';
 import { checkEpoch, checkHeader, checkSegment, type SegmentError } from './check-segment.ts';
 import { ExtentRecord, missingEnds } from './extent.ts';
 import { LogCorruption, type LogEntry, type LogIncomplete, LogTrimmed } from './log.ts';

@@ -6,10 +6,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { QueryCommand } from '@aws-sdk/client-timestream-query';
 import { CreateDatabaseCommand, CreateTableCommand } from '@aws-sdk/client-timestream-write';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { CLUSTER_ZONES } from '../../support/cluster.ts';
-import type { Zone } from '../../support/nats-servers.ts';
-import { signedHeaders } from '../../support/sign.ts';
-import type { Tessera } from '../../support/tessera.ts';
+import { signedHeaders } from '../../support/clients/sign.ts';
+import { CLUSTER_ZONES } from '../../support/servers/cluster.ts';
+import type { Zone } from '../../support/servers/nats-servers.ts';
+import type { Tessera } from '../../support/servers/tessera.ts';
 import { cluster } from '../shared-cluster.ts';
 import { Traffic } from '../traffic.ts';
 

@@ -1,8 +1,8 @@
 /** The metrics that a member reports for a degraded cluster. */
 import { expect, it } from 'vitest';
-import { CLUSTER_ZONES } from '../../support/cluster.ts';
-import { metric } from '../../support/metric.ts';
-import { runCommand } from '../../support/tessera.ts';
+import { CLUSTER_ZONES } from '../../support/servers/cluster.ts';
+import { metric } from '../../support/servers/metric.ts';
+import { runCommand } from '../../support/servers/tessera.ts';
 import { cluster } from '../shared-cluster.ts';
 
 /** Longer than a member trusts the last response of the NATS servers. */

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { QueryCommand } from '@aws-sdk/client-timestream-query';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { metric } from '../../support/metric.ts';
+import { metric } from '../../support/servers/metric.ts';
 import { cluster } from '../shared-cluster.ts';
 
 /** The skew exceeds the 15 minutes that request signatures allow. */

@@ -11,11 +11,11 @@ import {
 } from '@aws-sdk/client-timestream-write';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { MEMBER_TOKEN_HEADER, memberToken } from '../../../src/cluster/api.ts';
-import { ALL_TIME } from '../../support/memory-model.ts';
-import { metric } from '../../support/metric.ts';
-import type { Zone } from '../../support/nats-servers.ts';
-import { rowsOf } from '../../support/rows.ts';
-import type { Tessera } from '../../support/tessera.ts';
+import { ALL_TIME } from '../../support/models/memory-model.ts';
+import { metric } from '../../support/servers/metric.ts';
+import type { Zone } from '../../support/servers/nats-servers.ts';
+import type { Tessera } from '../../support/servers/tessera.ts';
+import { rowsOf } from '../../support/sql/rows.ts';
 import { cluster } from '../shared-cluster.ts';
 
 const DatabaseName = 'copied';

@@ -10,9 +10,9 @@ import {
   DescribeBatchLoadTaskCommand,
 } from '@aws-sdk/client-timestream-write';
 import { expect, it } from 'vitest';
-import { CLUSTER_ZONES } from '../../support/cluster.ts';
-import { rowsOf } from '../../support/rows.ts';
-import type { Tessera } from '../../support/tessera.ts';
+import { CLUSTER_ZONES } from '../../support/servers/cluster.ts';
+import type { Tessera } from '../../support/servers/tessera.ts';
+import { rowsOf } from '../../support/sql/rows.ts';
 import { cluster } from '../shared-cluster.ts';
 
 const ROWS = 100_000;

@@ -12,8 +12,8 @@ import {
   WriteRecordsCommand,
 } from '@aws-sdk/client-timestream-write';
 import { expect, it } from 'vitest';
-import { CLUSTER_ZONES } from '../../support/cluster.ts';
-import { rowsOf } from '../../support/rows.ts';
+import { CLUSTER_ZONES } from '../../support/servers/cluster.ts';
+import { rowsOf } from '../../support/sql/rows.ts';
 import { cluster, receiver } from '../shared-cluster.ts';
 
 const names = { DatabaseName: 'changing', TableName: 'cpu' };

@@ -1,6 +1,6 @@
 /** Settings that were copied from another member, or mistyped, do not go unnoticed. */
 import { expect, test } from 'vitest';
-import { rowsOf } from '../../support/rows.ts';
+import { rowsOf } from '../../support/sql/rows.ts';
 import { cluster } from '../shared-cluster.ts';
 
 test('a member does not start under the name of a running one', async () => {

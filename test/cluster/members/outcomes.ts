@@ -2,9 +2,9 @@
 import { CreateDatabaseCommand, CreateTableCommand } from '@aws-sdk/client-timestream-write';
 import { expect, test } from 'vitest';
 import { type BatchOutcome, RowSender } from '../../../src/import/send/api.ts';
-import { CLUSTER_ZONES } from '../../support/cluster.ts';
-import { columnBatches } from '../../support/column-batches.ts';
-import { signedHeaders } from '../../support/sign.ts';
+import { signedHeaders } from '../../support/clients/sign.ts';
+import { columnBatches } from '../../support/inputs/column-batches.ts';
+import { CLUSTER_ZONES } from '../../support/servers/cluster.ts';
 import { cluster } from '../shared-cluster.ts';
 
 const HOSTS = 64;

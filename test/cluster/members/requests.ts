@@ -9,14 +9,14 @@ import {
   WriteRecordsCommand,
 } from '@aws-sdk/client-timestream-write';
 import { describe, expect, it, vi } from 'vitest';
-import { shardLogName } from '../../../src/server/data-directory.ts';
+import { shardLogName } from '../../../src/server/storage/data-directory.ts';
 import { JetStreamLogs } from '../../../src/substrate/wal/api.ts';
-import { CLUSTER_ZONES } from '../../support/cluster.ts';
-import { metric } from '../../support/metric.ts';
-import { rowsOf } from '../../support/rows.ts';
-import { signedHeaders } from '../../support/sign.ts';
-import type { Tessera } from '../../support/tessera.ts';
-import { trinoHeaders } from '../../support/trino-call.ts';
+import { signedHeaders } from '../../support/clients/sign.ts';
+import { trinoHeaders } from '../../support/clients/trino-call.ts';
+import { CLUSTER_ZONES } from '../../support/servers/cluster.ts';
+import { metric } from '../../support/servers/metric.ts';
+import type { Tessera } from '../../support/servers/tessera.ts';
+import { rowsOf } from '../../support/sql/rows.ts';
 import { cluster } from '../shared-cluster.ts';
 
 const DatabaseName = 'iot';

@@ -16,11 +16,11 @@ import {
   WriteRecordsCommand,
 } from '@aws-sdk/client-timestream-write';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { CLUSTER_ZONES } from '../../support/cluster.ts';
-import { attributesOf, exportOf, gauge, postOtlp } from '../../support/otlp.ts';
-import { rowsOf } from '../../support/rows.ts';
-import { signedHeaders } from '../../support/sign.ts';
-import { runCommand, type Tessera } from '../../support/tessera.ts';
+import { attributesOf, exportOf, gauge, postOtlp } from '../../support/clients/otlp.ts';
+import { signedHeaders } from '../../support/clients/sign.ts';
+import { CLUSTER_ZONES } from '../../support/servers/cluster.ts';
+import { runCommand, type Tessera } from '../../support/servers/tessera.ts';
+import { rowsOf } from '../../support/sql/rows.ts';
 import { cluster, network } from '../shared-cluster.ts';
 
 interface Keys {

@@ -9,10 +9,10 @@ import {
   clockedServerOf,
   createDatabase,
   point,
-} from '../../support/clocked-server.ts';
-import { CLUSTER_ZONES } from '../../support/cluster.ts';
-import { rowsOf } from '../../support/rows.ts';
-import { tracesInCluster } from '../../support/traces.ts';
+} from '../../support/servers/clocked-server.ts';
+import { CLUSTER_ZONES } from '../../support/servers/cluster.ts';
+import { tracesInCluster } from '../../support/servers/traces.ts';
+import { rowsOf } from '../../support/sql/rows.ts';
 import { advance, cluster } from '../shared-cluster.ts';
 
 const HOSTS = 4;

@@ -1,5 +1,5 @@
 /** Settings of the members, on which the topics about sealed rows rely. */
-import type { Zone } from '../../support/nats-servers.ts';
+import type { Zone } from '../../support/servers/nats-servers.ts';
 
 /** The rows of each test fill several tiles of this size. */
 export const TILE_ROWS = 500;

@@ -10,12 +10,12 @@ import {
   createDatabase,
   point,
   retention,
-} from '../../support/clocked-server.ts';
-import { CLUSTER_ZONES } from '../../support/cluster.ts';
-import { metric } from '../../support/metric.ts';
-import { rowsOf } from '../../support/rows.ts';
-import type { Tessera } from '../../support/tessera.ts';
-import { writeWhileCut } from '../../support/write-while-cut.ts';
+} from '../../support/servers/clocked-server.ts';
+import { CLUSTER_ZONES } from '../../support/servers/cluster.ts';
+import { metric } from '../../support/servers/metric.ts';
+import type { Tessera } from '../../support/servers/tessera.ts';
+import { rowsOf } from '../../support/sql/rows.ts';
+import { writeWhileCut } from '../../support/workloads/write-while-cut.ts';
 import { advance, cluster } from '../shared-cluster.ts';
 import { TILE_ROWS } from './settings.ts';
 

@@ -3,10 +3,15 @@
  * after the loss of the member that refreshes it.
  */
 import { beforeAll, describe, expect, it } from 'vitest';
-import { clockedServerOf, createDatabase, point, retention } from '../../support/clocked-server.ts';
-import { CLUSTER_ZONES } from '../../support/cluster.ts';
-import { metricOf } from '../../support/metric-of.ts';
-import type { Zone } from '../../support/nats-servers.ts';
+import {
+  clockedServerOf,
+  createDatabase,
+  point,
+  retention,
+} from '../../support/servers/clocked-server.ts';
+import { CLUSTER_ZONES } from '../../support/servers/cluster.ts';
+import { metricOf } from '../../support/servers/metric-of.ts';
+import type { Zone } from '../../support/servers/nats-servers.ts';
 import { advance, cluster } from '../shared-cluster.ts';
 
 const MINUTE_MS = 60_000;

@@ -9,9 +9,9 @@ import {
   WriteRecordsCommand,
 } from '@aws-sdk/client-timestream-write';
 import { describe, expect, it } from 'vitest';
-import { CLUSTER_ZONES } from '../../support/cluster.ts';
-import { expectNoErrorsIn } from '../../support/logged-errors.ts';
-import { metric } from '../../support/metric.ts';
+import { CLUSTER_ZONES } from '../../support/servers/cluster.ts';
+import { expectNoErrorsIn } from '../../support/servers/logged-errors.ts';
+import { metric } from '../../support/servers/metric.ts';
 import { advance, cluster } from '../shared-cluster.ts';
 import { rowsOf } from '../traffic.ts';
 import { ALONE, NARROW } from './settings.ts';

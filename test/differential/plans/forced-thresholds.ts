@@ -1,7 +1,7 @@
 /**
  * Forces plans at random, by setting thresholds so low or so high that they always decide one way.
  */
-import { hash32 } from '../../../src/base/hash.ts';
+import { hash32 } from '../../../src/base/bytes/hash.ts';
 import { THRESHOLDS, type Thresholds } from '../../../src/operators/api.ts';
 import { Random } from '../../fuzz/random.ts';
 

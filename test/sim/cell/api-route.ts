@@ -6,11 +6,15 @@
 import type { MemberHandlers } from '../../../src/api/api.ts';
 import type { RequestContext } from '../../../src/api/timestream/operation.ts';
 import { ServiceError } from '../../../src/base/errors.ts';
-import { fencingTokensOf, invocationOf, isSentAgain } from '../../../src/host/sent-again.ts';
+import {
+  fencingTokensOf,
+  invocationOf,
+  isSentAgain,
+} from '../../../src/host/network/sent-again.ts';
 import type { BufferedRoute } from '../../../src/http/buffered-route.ts';
 import { errorResponse } from '../../../src/http/respond.ts';
 import type { ReplyBody } from '../../../src/http/send-reply.ts';
-import { ACCOUNT, OWNER } from '../../support/new-catalog.ts';
+import { ACCOUNT, OWNER } from '../../support/components/new-catalog.ts';
 import type { SimRequestThread } from './sim-request-thread.ts';
 
 const TARGET = 'x-amz-target';

@@ -8,8 +8,8 @@
 import * as fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import zlib from 'node:zlib';
-import type { Disk, DiskFile } from '../../../src/host/disk.ts';
-import { nodeDisk } from '../../../src/host/node-disk.ts';
+import type { Disk, DiskFile } from '../../../src/host/files/disk.ts';
+import { nodeDisk } from '../../../src/host/files/node-disk.ts';
 
 type Compress = (bytes: Uint8Array, options: object) => Uint8Array;
 type Done = (error: null, packed: Uint8Array) => void;

@@ -7,17 +7,17 @@
 import { Registry } from 'prom-client';
 import type { LogIndex } from '../../../src/base/brand.ts';
 import type { Catalog, FinishedRun } from '../../../src/catalog/api.ts';
-import { nodeDisk } from '../../../src/host/node-disk.ts';
+import { nodeDisk } from '../../../src/host/files/node-disk.ts';
 import { objectReports } from '../../../src/magnetic/api.ts';
 import type { ServerDeps } from '../../../src/server/deps.ts';
 import type { Member } from '../../../src/server/member.ts';
 import type { ObjectWriter } from '../../../src/server/platform.ts';
-import { newSchedules } from '../../../src/server/schedules.ts';
-import type { Storage } from '../../../src/server/storage.ts';
+import { newSchedules } from '../../../src/server/services/schedules.ts';
+import type { Storage } from '../../../src/server/storage/storage.ts';
 import type { GuardedLog } from '../../../src/substrate/metadata/api.ts';
 import { InMemoryObjects } from '../../../src/substrate/objects/api.ts';
 import type { FollowedLogs, SharedLog } from '../../../src/substrate/wal/api.ts';
-import { OWNER } from '../../support/new-catalog.ts';
+import { OWNER } from '../../support/components/new-catalog.ts';
 import { COMMIT_BUGS } from './commit-bugs.ts';
 import { STATEMENT_BUGS } from './statement-bugs.ts';
 

@@ -4,11 +4,11 @@
  */
 import { expect, onTestFinished, test } from 'vitest';
 import { AccountMove, type CallCell, CellRefusal, cellClient } from '../../../src/cells/api.ts';
-import { nodeDisk } from '../../../src/host/node-disk.ts';
+import { nodeDisk } from '../../../src/host/files/node-disk.ts';
 import { abortAfter, type Timers } from '../../../src/host/timers.ts';
 import { InMemoryObjects } from '../../../src/substrate/objects/api.ts';
 import { testScale } from '../../harness/scale.ts';
-import { ACCOUNT } from '../../support/new-catalog.ts';
+import { ACCOUNT } from '../../support/components/new-catalog.ts';
 import { testSeed } from '../../support/test-seed.ts';
 import { nameOf, SimCell, ZONES } from './sim-cell.ts';
 import { besides, CELLS, leaveGround, newGround } from './sim-ground.ts';

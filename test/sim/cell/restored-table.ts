@@ -8,7 +8,7 @@ import { createTableRequest } from '../../../src/api/api.ts';
 import { copiesIn, fetchCopy, restoreLogs, uploadTable } from '../../../src/backup/api.ts';
 import type { LogIndex } from '../../../src/base/brand.ts';
 import type { CatalogState, TableEntry } from '../../../src/catalog/api.ts';
-import { nodeDisk } from '../../../src/host/node-disk.ts';
+import { nodeDisk } from '../../../src/host/files/node-disk.ts';
 import { withAllResident } from '../../../src/magnetic/api.ts';
 import type { CellGround } from './sim-ground.ts';
 import { newestPoint } from './sim-restore.ts';

@@ -3,7 +3,7 @@
  * what came of that, so that a test can tell that both were exercised.
  */
 import type { MemberRole } from '../../../src/host/config/config.ts';
-import { shardLogName } from '../../../src/server/data-directory.ts';
+import { shardLogName } from '../../../src/server/storage/data-directory.ts';
 import { allShards } from '../../../src/tiles/api.ts';
 import { nameOf, type Roles, type SimCell, ZONES } from './sim-cell.ts';
 import { SHARDS } from './sim-member.ts';

@@ -1,7 +1,7 @@
 /** The disk of a simulated member. While it is full, every write is truncated partway. */
 import { statSync, truncateSync } from 'node:fs';
-import type { Disk, DiskFile } from '../../../src/host/disk.ts';
-import { nodeDisk } from '../../../src/host/node-disk.ts';
+import type { Disk, DiskFile } from '../../../src/host/files/disk.ts';
+import { nodeDisk } from '../../../src/host/files/node-disk.ts';
 import type { CellGround } from './sim-ground.ts';
 
 interface Machine {

@@ -8,7 +8,7 @@ import { Registry } from 'prom-client';
 import { Gateway } from '../../../src/api/api.ts';
 import { ServiceError } from '../../../src/base/errors.ts';
 import { MemberChoice } from '../../../src/cluster/api.ts';
-import type { Outgoing } from '../../../src/host/outgoing.ts';
+import type { Outgoing } from '../../../src/host/network/outgoing.ts';
 import type { Timers } from '../../../src/host/timers.ts';
 import { gatewayMetrics } from '../../../src/http/metrics.ts';
 import { errorResponse } from '../../../src/http/respond.ts';

@@ -6,9 +6,12 @@ import './at-once.ts';
 
 import type { CallCell } from '../../../src/cells/api.ts';
 import { type Engine, openEngine } from '../../../src/engine/api.ts';
-import { nodeDisk } from '../../../src/host/node-disk.ts';
+import { nodeDisk } from '../../../src/host/files/node-disk.ts';
+import {
+  newTemporaryDirectory,
+  removeDirectory,
+} from '../../../src/host/files/scratch-directory.ts';
 import type { Random } from '../../../src/host/random.ts';
-import { newTemporaryDirectory, removeDirectory } from '../../../src/host/scratch-directory.ts';
 import { registerFunctions } from '../../../src/query/functions/register-functions.ts';
 import { type Buckets, DirectoryBuckets } from '../../../src/substrate/buckets/api.ts';
 import type { Notification } from '../../../src/substrate/notifications/api.ts';

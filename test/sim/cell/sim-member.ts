@@ -12,21 +12,25 @@ import { BackupWatermark } from '../../../src/backup/api.ts';
 import { CellDirectory, singleCell } from '../../../src/cells/api.ts';
 import { memberToken } from '../../../src/cluster/api.ts';
 import { type Config, type MemberRole, readConfig } from '../../../src/host/config/config.ts';
+import { nodeDisk } from '../../../src/host/files/node-disk.ts';
 import type { Logger } from '../../../src/host/logger.ts';
-import { nodeDisk } from '../../../src/host/node-disk.ts';
-import { bucketDirOf, magneticDirOf, spillDirOf } from '../../../src/server/data-directory.ts';
 import type { ServerDeps } from '../../../src/server/deps.ts';
-import { newGuard, newProtocolEndpoints } from '../../../src/server/endpoints.ts';
 import {
   type Listener,
   type ListenerDeps,
   type Member,
   startMember,
 } from '../../../src/server/member.ts';
-import type { Storage } from '../../../src/server/storage.ts';
+import { newGuard, newProtocolEndpoints } from '../../../src/server/network/endpoints.ts';
+import {
+  bucketDirOf,
+  magneticDirOf,
+  spillDirOf,
+} from '../../../src/server/storage/data-directory.ts';
+import type { Storage } from '../../../src/server/storage/storage.ts';
 import { openWorker } from '../../../src/server/worker.ts';
 import { STATE_UNKNOWN } from '../../../src/substrate/nats/api.ts';
-import { ACCOUNT } from '../../support/new-catalog.ts';
+import { ACCOUNT } from '../../support/components/new-catalog.ts';
 import { apiRoute } from './api-route.ts';
 import { auditHolds, UNHELD_READ } from './hold-auditor.ts';
 import { CELLS, type CellGround } from './sim-ground.ts';

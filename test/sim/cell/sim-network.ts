@@ -4,7 +4,7 @@
  * object store by `store`.
  */
 
-import type { HttpPost } from '../../../src/host/http-post.ts';
+import type { HttpPost } from '../../../src/host/network/http-post.ts';
 import type { Random } from '../../../src/host/random.ts';
 import type { BufferedRoute, HttpPage } from '../../../src/http/buffered-route.ts';
 import {

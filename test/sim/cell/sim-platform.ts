@@ -4,7 +4,7 @@
  */
 
 import { readRows } from '../../../src/engine/api.ts';
-import { MemoryBudget } from '../../../src/host/memory-budget.ts';
+import { MemoryBudget } from '../../../src/host/memory/memory-budget.ts';
 import { fetchBy, type PinObject, type ReadableObject } from '../../../src/magnetic/api.ts';
 import type { MemoryStore } from '../../../src/memory/api.ts';
 import type { Work } from '../../../src/query/execute/run/thread-run.ts';
@@ -12,8 +12,8 @@ import type { ObjectWriter, Platform, QueryWorkers } from '../../../src/server/p
 import { RestrictedBuckets } from '../../../src/substrate/buckets/api.ts';
 import type { Receiver } from '../../../src/substrate/notifications/api.ts';
 import { withBase } from '../../../src/tiles/api.ts';
-import { InProcessWorkers } from '../../support/in-process-workers.ts';
-import { SMALL_RANGES } from '../../support/new-magnetic.ts';
+import { InProcessWorkers } from '../../support/components/in-process-workers.ts';
+import { SMALL_RANGES } from '../../support/components/new-magnetic.ts';
 import { InPlaceSealer } from '../in-place-sealer.ts';
 import { checkRoom, diskOf } from './sim-disk.ts';
 import type { CellGround } from './sim-ground.ts';

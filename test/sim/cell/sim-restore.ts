@@ -7,9 +7,9 @@ import {
   restore,
   restorePointOf,
 } from '../../../src/backup/api.ts';
-import { nodeDisk } from '../../../src/host/node-disk.ts';
-import { METADATA_LOG } from '../../../src/server/data-directory.ts';
-import { commitToCluster } from '../../../src/server/restored-cluster.ts';
+import { nodeDisk } from '../../../src/host/files/node-disk.ts';
+import { commitToCluster } from '../../../src/server/backup/restored-cluster.ts';
+import { METADATA_LOG } from '../../../src/server/storage/data-directory.ts';
 import type { Log } from '../../../src/substrate/wal/api.ts';
 import type { CellGround } from './sim-ground.ts';
 import { NatsClient } from './sim-nats.ts';

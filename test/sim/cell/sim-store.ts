@@ -4,8 +4,8 @@
  * later, or never does. While that happens, ranges may arrive with a flipped bit.
  */
 
-import { readWhole } from '../../../src/host/disk.ts';
-import { nodeDisk } from '../../../src/host/node-disk.ts';
+import { readWhole } from '../../../src/host/files/disk.ts';
+import { nodeDisk } from '../../../src/host/files/node-disk.ts';
 import type { PutOutcome, RangedObjects } from '../../../src/substrate/objects/api.ts';
 import { checkRoom } from './sim-disk.ts';
 import type { CellGround } from './sim-ground.ts';

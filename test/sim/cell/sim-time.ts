@@ -6,7 +6,7 @@
  * A run therefore depends only on its seed, and an idle hour costs only the work of its timers.
  */
 import { nextTurn } from '../../../src/host/timers.ts';
-import { START_MS } from '../../support/new-catalog.ts';
+import { START_MS } from '../../support/components/new-catalog.ts';
 
 interface Alarm {
   readonly atMs: number;

@@ -1,7 +1,7 @@
 /** Workers of a simulated cell run queries and re-tile a fleet, while they die, hang and lag. */
 import type { Registry } from 'prom-client';
 import { expect, onTestFinished, test } from 'vitest';
-import { sumOf } from '../../../src/base/arithmetic.ts';
+import { sumOf } from '../../../src/base/numbers/arithmetic.ts';
 import { scaled } from '../../harness/scale.ts';
 import { testSeed } from '../../support/test-seed.ts';
 import { scriptedCell } from './scripted-cell.ts';

@@ -7,12 +7,12 @@ import { execFile } from 'node:child_process';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { paginateListObjectsV2, S3Client } from '@aws-sdk/client-s3';
-import { sumOf } from '../../../src/base/arithmetic.ts';
+import { sumOf } from '../../../src/base/numbers/arithmetic.ts';
 import { scaled } from '../../harness/scale.ts';
-import { CLUSTER_KEY, CLUSTER_ZONES, startCluster } from '../../support/cluster.ts';
-import { DistantStore } from '../../support/distant-store.ts';
-import { newS3Account, type S3Account } from '../../support/s3-server.ts';
-import { startTessera, type Tessera } from '../../support/tessera.ts';
+import { DistantStore } from '../../support/faults/distant-store.ts';
+import { CLUSTER_KEY, CLUSTER_ZONES, startCluster } from '../../support/servers/cluster.ts';
+import { newS3Account, type S3Account } from '../../support/servers/s3-server.ts';
+import { startTessera, type Tessera } from '../../support/servers/tessera.ts';
 
 /** Several parts may have the same name. */
 export type Part = readonly [name: string, bytes: number];

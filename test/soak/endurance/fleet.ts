@@ -7,11 +7,11 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'vitest';
-import { sumOf } from '../../../src/base/arithmetic.ts';
+import { sumOf } from '../../../src/base/numbers/arithmetic.ts';
 import { matrixOf, promqlClient } from '../../promql/client.ts';
-import { rowsOf } from '../../support/rows.ts';
 import { seededRandom } from '../../support/seeded-random.ts';
-import type { Tessera } from '../../support/tessera.ts';
+import type { Tessera } from '../../support/servers/tessera.ts';
+import { rowsOf } from '../../support/sql/rows.ts';
 import { testSeed } from '../../support/test-seed.ts';
 import { LINES, PROTOCOLS, type Protocol, REMOTE_WRITE, type Reading } from './protocols.ts';
 

@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { WriteRecordsCommand } from '@aws-sdk/client-timestream-write';
 import { scaled } from '../../harness/scale.ts';
 import { promqlClient } from '../../promql/client.ts';
-import { attributesOf, exportOf, gauge, postOtlp } from '../../support/otlp.ts';
-import { rowsOf } from '../../support/rows.ts';
-import { runCommand, type Tessera } from '../../support/tessera.ts';
+import { attributesOf, exportOf, gauge, postOtlp } from '../../support/clients/otlp.ts';
+import { runCommand, type Tessera } from '../../support/servers/tessera.ts';
+import { rowsOf } from '../../support/sql/rows.ts';
 
 export interface Reading {
   readonly device: number;

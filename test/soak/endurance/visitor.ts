@@ -4,9 +4,14 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'vitest';
 import { freePorts } from '../../../src/cli/processes/free-ports.ts';
-import { CLUSTER_KEY } from '../../support/cluster.ts';
-import { rowsOf } from '../../support/rows.ts';
-import { clientsOf, runCommand, startTessera, type Tessera } from '../../support/tessera.ts';
+import { CLUSTER_KEY } from '../../support/servers/cluster.ts';
+import {
+  clientsOf,
+  runCommand,
+  startTessera,
+  type Tessera,
+} from '../../support/servers/tessera.ts';
+import { rowsOf } from '../../support/sql/rows.ts';
 import { clockFlags, type HomeCell } from './deployment.ts';
 
 const KEY = { accountId: '222222222222', accessKeyId: 'VISITOR', secretAccessKey: 'on-the-move' };

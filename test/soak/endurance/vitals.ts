@@ -1,5 +1,5 @@
 /** The figures that must stop growing once retention has set in, as totals of all processes. */
-import { sumOf } from '../../../src/base/arithmetic.ts';
+import { sumOf } from '../../../src/base/numbers/arithmetic.ts';
 import type { Deployment, Part } from './deployment.ts';
 import { DAY_MS, type Fleet } from './fleet.ts';
 

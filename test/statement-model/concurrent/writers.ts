@@ -1,8 +1,8 @@
 /** Requests in each protocol, which write `count` rows that all have one series and time. */
 
-import { columnBatches } from '../../support/column-batches.ts';
-import { compressed, requestOf } from '../../support/messages.ts';
-import { attributesOf, exportOf, gauge } from '../../support/otlp.ts';
+import { compressed, requestOf } from '../../support/clients/messages.ts';
+import { attributesOf, exportOf, gauge } from '../../support/clients/otlp.ts';
+import { columnBatches } from '../../support/inputs/column-batches.ts';
 import { apiCall, type Request } from './site.ts';
 
 export interface Points {

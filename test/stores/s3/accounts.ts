@@ -22,8 +22,8 @@ import {
   WriteRecordsCommand,
 } from '@aws-sdk/client-timestream-write';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { rowsOf } from '../../support/rows.ts';
-import { makeDataDir, startTessera, type Tessera } from '../../support/tessera.ts';
+import { makeDataDir, startTessera, type Tessera } from '../../support/servers/tessera.ts';
+import { rowsOf } from '../../support/sql/rows.ts';
 import { store } from '../shared-s3-server.ts';
 
 const OTHER = '111111111111';

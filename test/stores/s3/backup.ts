@@ -3,8 +3,12 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { clockedServerOf, point, startClockedServer } from '../../support/clocked-server.ts';
-import { runCommand, startTessera } from '../../support/tessera.ts';
+import {
+  clockedServerOf,
+  point,
+  startClockedServer,
+} from '../../support/servers/clocked-server.ts';
+import { runCommand, startTessera } from '../../support/servers/tessera.ts';
 import { store } from '../shared-s3-server.ts';
 
 test('a backup resumes after a store outage, and can be restored', async () => {

@@ -9,19 +9,19 @@ import { tmpdir } from 'node:os';
 import { Registry } from 'prom-client';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import type { TableId } from '../../../src/base/brand.ts';
-import { readWhole } from '../../../src/host/disk.ts';
-import { nodeDisk } from '../../../src/host/node-disk.ts';
+import { readWhole } from '../../../src/host/files/disk.ts';
+import { nodeDisk } from '../../../src/host/files/node-disk.ts';
 import { systemRandom } from '../../../src/host/random.ts';
 import { systemTimers } from '../../../src/host/timers.ts';
 import { MagneticStore, magneticMetrics } from '../../../src/magnetic/api.ts';
 import { openS3Buckets, RestrictedBuckets } from '../../../src/substrate/buckets/api.ts';
 import { openS3Objects, type S3Objects } from '../../../src/substrate/objects/api.ts';
-import { contentOf, describeBuckets } from '../../support/buckets-contract.ts';
-import { type Fate, openLossyGateway } from '../../support/lossy-gateway.ts';
-import { pinOf } from '../../support/new-magnetic.ts';
-import { describeObjects, listed, text } from '../../support/objects-contract.ts';
-import { LISTED_MAX } from '../../support/s3-server.ts';
+import { pinOf } from '../../support/components/new-magnetic.ts';
+import { contentOf, describeBuckets } from '../../support/contracts/buckets-contract.ts';
+import { describeObjects, listed, text } from '../../support/contracts/objects-contract.ts';
+import { type Fate, openLossyGateway } from '../../support/faults/lossy-gateway.ts';
 import { seededRandom } from '../../support/seeded-random.ts';
+import { LISTED_MAX } from '../../support/servers/s3-server.ts';
 import { BUCKET, store } from '../shared-s3-server.ts';
 
 /** Every test has a cell of its own, so that it finds no objects. */

@@ -4,12 +4,12 @@
  */
 import type { IncomingMessage } from 'node:http';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { nodeDisk } from '../../../src/host/node-disk.ts';
+import { nodeDisk } from '../../../src/host/files/node-disk.ts';
 import { systemRandom } from '../../../src/host/random.ts';
 import { systemTimers } from '../../../src/host/timers.ts';
 import { openS3Objects, type S3Objects } from '../../../src/substrate/objects/api.ts';
-import { type Fate, openLossyGateway } from '../../support/lossy-gateway.ts';
-import { listed, text } from '../../support/objects-contract.ts';
+import { listed, text } from '../../support/contracts/objects-contract.ts';
+import { type Fate, openLossyGateway } from '../../support/faults/lossy-gateway.ts';
 import { BUCKET, store } from '../shared-s3-server.ts';
 
 const HOUR_MS = 3_600_000;

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { newCatalog } from '../../../../test/support/new-catalog.ts';
+import { newCatalog } from '../../../../test/support/components/new-catalog.ts';
 import { accountOwner } from '../../../access/api.ts';
 import { ServiceError } from '../../../base/errors.ts';
 import { singleCell } from '../../../cells/api.ts';

@@ -3,8 +3,8 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { scaled } from '../../../../test/harness/scale.ts';
-import { columnBatches } from '../../../../test/support/column-batches.ts';
-import { CONTEXT, newIngest } from '../../../../test/support/new-ingest.ts';
+import { CONTEXT, newIngest } from '../../../../test/support/components/new-ingest.ts';
+import { columnBatches } from '../../../../test/support/inputs/column-batches.ts';
 import { type BuiltRecord, recordsOf } from '../../../codecs/columns/api.ts';
 import { type BatchOutcome, RowSender } from '../../../import/send/api.ts';
 import { loadColumns } from './load-columns.ts';

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
-import { columnBatches } from '../../../../test/support/column-batches.ts';
-import { CONTEXT, newIngest } from '../../../../test/support/new-ingest.ts';
+import { CONTEXT, newIngest } from '../../../../test/support/components/new-ingest.ts';
+import { columnBatches } from '../../../../test/support/inputs/column-batches.ts';
 import { batchToJson } from '../../../cluster/forwarded-json.ts';
 import type { BuiltRecord } from '../../../codecs/columns/api.ts';
 import { nextTurn } from '../../../host/timers.ts';

@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { CONTEXT, newIngest } from '../../../../test/support/new-ingest.ts';
+import { CONTEXT, newIngest } from '../../../../test/support/components/new-ingest.ts';
 import { LOAD_ROWS_REJECTED_MAX } from '../../../base/limits/batch-load.ts';
 import { nextTurn } from '../../../host/timers.ts';
 import { loadRows } from './load-rows.ts';

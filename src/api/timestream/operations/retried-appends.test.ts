@@ -1,8 +1,8 @@
 /** A write without an id appends its rows once, however often it has to be sent. */
 import { randomUUID } from 'node:crypto';
 import { describe, expect, test, vi } from 'vitest';
-import { START_MS } from '../../../../test/support/new-catalog.ts';
-import { CONTEXT, newIngest, requestOf } from '../../../../test/support/new-ingest.ts';
+import { START_MS } from '../../../../test/support/components/new-catalog.ts';
+import { CONTEXT, newIngest, requestOf } from '../../../../test/support/components/new-ingest.ts';
 import { ServiceError } from '../../../base/errors.ts';
 import type { RequestContext } from '../operation.ts';
 import { loadRows } from './load-rows.ts';

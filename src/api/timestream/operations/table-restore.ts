@@ -1,6 +1,6 @@
 /**
  * The operations by which `tessera backup restore --table` sends a table of a backup to a running
- * server (backup/table-upload.ts). Timestream does not have them. They bypass the checks of
+ * server (backup/restore/table-upload.ts). Timestream does not have them. They bypass the checks of
  * WriteRecords, so only an administrator of the account may call them.
  */
 import type { TableId, TileId } from '../../../base/brand.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { START_MS } from '../../../../test/support/new-catalog.ts';
-import { CONTEXT, newIngest, requestOf } from '../../../../test/support/new-ingest.ts';
+import { START_MS } from '../../../../test/support/components/new-catalog.ts';
+import { CONTEXT, newIngest, requestOf } from '../../../../test/support/components/new-ingest.ts';
 import { errorResponse } from '../../../http/respond.ts';
 import { writeRecords } from './write-records.ts';
 

@@ -4,7 +4,7 @@
  */
 
 import { QUERY_STRING_BYTES_MAX } from '../../../base/limits/query.ts';
-import { nextRun, parseSchedule } from '../../../base/schedule.ts';
+import { nextRun, parseSchedule } from '../../../base/time/schedule.ts';
 import {
   type ArnScope,
   type ScheduledQueryDefinition,

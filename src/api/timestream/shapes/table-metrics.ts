@@ -4,7 +4,7 @@
  */
 import { METRIC_HELP_CHARS_MAX } from '../../../base/limits/promql.ts';
 import { MEASURE_NAME_BYTES_MAX } from '../../../base/limits/write.ts';
-import { markersOf } from '../../../base/metric-names.ts';
+import { markersOf } from '../../../base/rows/metric-names.ts';
 import {
   type AccountCatalog,
   markerSettings,

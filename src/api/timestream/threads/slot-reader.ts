@@ -1,7 +1,7 @@
 /** Gives the main thread the writes that one request thread has decoded (slot-writer.ts). */
 import { assertDefined } from '../../../base/assert.ts';
-import type { CacheAccount } from '../../../base/cache-budget.ts';
-import { seriesCaches } from '../../../host/series-cache-limits.ts';
+import type { CacheAccount } from '../../../base/collections/cache-budget.ts';
+import { seriesCaches } from '../../../host/memory/series-cache-limits.ts';
 import { DecodedWrite } from '../write-records/decoded-write.ts';
 import type { FilledSlot } from './call-messages.ts';
 import { WordReader } from './words.ts';

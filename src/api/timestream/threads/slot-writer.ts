@@ -3,7 +3,7 @@
  * request, from its body to its columns, until the main thread has stored it. Slots are reused.
  */
 import { THREAD_WRITE_BODIES_BYTES_MAX } from '../../../base/limits/requests.ts';
-import { seriesCaches } from '../../../host/series-cache-limits.ts';
+import { seriesCaches } from '../../../host/memory/series-cache-limits.ts';
 import { DecodedWrite, decodedMemory } from '../write-records/decoded-write.ts';
 import { FastReader } from '../write-records/fast-reader.ts';
 import type { FilledSlot, SlotMemory } from './call-messages.ts';

@@ -1,7 +1,7 @@
 /** Runs both ends of the slots in one thread, with messages cloned as between two. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { plainRequest, print, told } from '../../../../test/support/requests.ts';
+import { plainRequest, print, told } from '../../../../test/support/inputs/requests.ts';
 import { THREAD_WRITE_BODIES_BYTES_MAX } from '../../../base/limits/requests.ts';
 import { DecodedWrite } from '../write-records/decoded-write.ts';
 import { readGeneral } from '../write-records/general-reader.ts';

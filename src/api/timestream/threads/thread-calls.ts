@@ -5,7 +5,7 @@ import type { Caller } from '../../../base/caller.ts';
 import { ServiceError } from '../../../base/errors.ts';
 import type { CellDirectory } from '../../../cells/api.ts';
 import type { Logger } from '../../../host/logger.ts';
-import type { BegunRequest } from '../../../host/request-order.ts';
+import type { BegunRequest } from '../../../host/network/request-order.ts';
 import { clientError } from '../../../http/respond.ts';
 import type { Ingest } from '../../../ingest/api.ts';
 import type { SlabFeed } from '../../../memory/api.ts';

@@ -15,9 +15,9 @@ import {
 } from '../../../base/limits/requests.ts';
 import { WRITE_RESPONSE_MS_MAX } from '../../../base/limits/write.ts';
 import { systemClock } from '../../../host/clock.ts';
-import type { BegunRequest } from '../../../host/request-order.ts';
-import { fencingTokensOf, invocationOf, isSentAgain } from '../../../host/sent-again.ts';
-import { movableCopy } from '../../../host/thread-messages.ts';
+import type { BegunRequest } from '../../../host/network/request-order.ts';
+import { fencingTokensOf, invocationOf, isSentAgain } from '../../../host/network/sent-again.ts';
+import { movableCopy } from '../../../host/threads/thread-messages.ts';
 import type { Exchange } from '../../../http/exchange.ts';
 import type { HttpRequest } from '../../../http/messages.ts';
 import type { DecodedWritesCounter } from '../../../http/metrics.ts';

@@ -9,7 +9,7 @@
  * charges the words to the budget of the caches, and replaces both sides when that is full.
  */
 import { assertDefined } from '../../../base/assert.ts';
-import type { CacheAccount } from '../../../base/cache-budget.ts';
+import type { CacheAccount } from '../../../base/collections/cache-budget.ts';
 import { RECORDS_PER_WRITE_MAX } from '../../../base/limits/write.ts';
 import { DimensionSet, MeasureShape, NO_MEASURES } from '../../../ingest/api.ts';
 import { COMMON_ROW, type DecodedWrite } from '../write-records/decoded-write.ts';

@@ -4,7 +4,7 @@
  * A match can be trusted because JSON tokens are self-delimiting: from the same parser state, the
  * same bytes yield the same tokens, regardless of what follows.
  */
-import { isSameBytes } from '../../../base/byte-ranges.ts';
+import { isSameBytes } from '../../../base/bytes/byte-ranges.ts';
 
 export class ByteTemplate {
   readonly length: number;

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { scaled } from '../../../../test/harness/scale.ts';
-import { plainRequest, print, request, told } from '../../../../test/support/requests.ts';
+import { plainRequest, print, request, told } from '../../../../test/support/inputs/requests.ts';
 import { ServiceError } from '../../../base/errors.ts';
 import { DecodedWrite } from './decoded-write.ts';
 import { WriteRecordsDecoder } from './decoder.ts';

@@ -2,12 +2,12 @@
  * Finds the DimensionSet of a `Dimensions` array by its bytes, and decodes it once per series:
  *
  *   follower   The set that mostly follows the one before is tried first, without scanning.
- *   look up    Then the array's end is sought, and the set by its bytes (base/bytes-cache.ts).
+ *   look up    Then the array's end is sought, and the set by its bytes (base/bytes/bytes-cache.ts).
  *   decode     A new array is parsed, strictly. An unusual one is left to the general reader.
  */
-import { BytesCache } from '../../../base/bytes-cache.ts';
+import { BytesCache } from '../../../base/bytes/bytes-cache.ts';
 import { DIMENSIONS_PER_RECORD_MAX } from '../../../base/limits/write.ts';
-import { seriesCaches } from '../../../host/series-cache-limits.ts';
+import { seriesCaches } from '../../../host/memory/series-cache-limits.ts';
 import { DimensionSet } from '../../../ingest/api.ts';
 
 const QUOTE = 0x22;

@@ -12,9 +12,9 @@
  * constraints of AWS's framework (api/timestream/constraints.ts).
  */
 import { isUtf8 } from 'node:buffer';
-import { isSameBytes } from '../../../base/byte-ranges.ts';
-import { parseInt64 } from '../../../base/int64.ts';
+import { isSameBytes } from '../../../base/bytes/byte-ranges.ts';
 import { MEASURE_NAME_BYTES_MAX, RECORDS_PER_WRITE_MAX } from '../../../base/limits/write.ts';
+import { parseInt64 } from '../../../base/numbers/int64.ts';
 import { type DimensionSet, typeCode, unitCode } from '../../../ingest/api.ts';
 import {
   byLength,

@@ -9,8 +9,9 @@
  * measure value that does not match its type is only recorded here, because Timestream reports a
  * missing table first.
  */
-import { parseInt64 } from '../../../base/int64.ts';
+
 import { DIMENSIONS_PER_RECORD_MAX, RECORDS_PER_WRITE_MAX } from '../../../base/limits/write.ts';
+import { parseInt64 } from '../../../base/numbers/int64.ts';
 import { type JsonObject, type JsonValue, parseJson } from '../../../http/json.ts';
 import {
   ABSENT,

@@ -9,9 +9,9 @@
  * and value parsing. The graph grows with the number of names, not of their combinations.
  */
 
-import type { CacheAccount } from '../../../base/cache-budget.ts';
+import type { CacheAccount } from '../../../base/collections/cache-budget.ts';
 import { ELEMENT_TEMPLATES_MAX } from '../../../base/limits/write.ts';
-import { seriesCaches } from '../../../host/series-cache-limits.ts';
+import { seriesCaches } from '../../../host/memory/series-cache-limits.ts';
 import { MeasureShape, NO_MEASURES } from '../../../ingest/api.ts';
 import type { ByteTemplate } from './byte-template.ts';
 

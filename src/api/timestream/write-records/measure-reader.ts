@@ -5,8 +5,9 @@
  * (measure-graph.ts). On a match, only the value needs parsing. Otherwise the element is scanned
  * and its spelling cached.
  */
-import { readShortDouble } from '../../../base/double-text.ts';
+
 import { MEASURE_NAME_BYTES_MAX, MEASURE_VALUE_BYTES_MAX } from '../../../base/limits/write.ts';
+import { readShortDouble } from '../../../base/numbers/double-text.ts';
 import { DOUBLE, MULTI, readValue, typeCode, VARCHAR } from '../../../ingest/api.ts';
 import {
   ByteCursor,

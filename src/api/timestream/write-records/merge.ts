@@ -9,7 +9,7 @@
  */
 
 import { ServiceError, validation } from '../../../base/errors.ts';
-import { multiplyInt64 } from '../../../base/int64.ts';
+import { multiplyInt64 } from '../../../base/numbers/int64.ts';
 import {
   DOUBLE,
   dimensionsError,

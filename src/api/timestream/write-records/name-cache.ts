@@ -3,7 +3,7 @@
  * returns the same string object each time, so its hash is already computed for later lookups.
  */
 import { NAMES_CACHED_MAX } from '../../../base/limits/write.ts';
-import { seriesCaches } from '../../../host/series-cache-limits.ts';
+import { seriesCaches } from '../../../host/memory/series-cache-limits.ts';
 
 /** Heap memory of a cached name, apart from its characters. */
 const NAME_BYTES = 350;

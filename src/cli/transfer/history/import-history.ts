@@ -6,9 +6,9 @@
 
 import { existsSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { snappyCompress } from 'hyparquet-writer/src/snappy.js';
-import { hash53 } from '../../../base/hash.ts';
+import { hash53 } from '../../../base/bytes/hash.ts';
 import { ProtobufWriter } from '../../../codecs/protobuf/api.ts';
-import { replaceFile } from '../../../host/replace-file.ts';
+import { replaceFile } from '../../../host/files/replace-file.ts';
 import { findServer, printTarget, type ServerAddress, writeClient } from '../../client.ts';
 import { CommandError, EXIT, exitWith } from '../../exit.ts';
 import { explainFailure } from '../../explain-failure.ts';

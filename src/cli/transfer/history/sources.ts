@@ -4,7 +4,7 @@
  */
 import { snappyCompress } from 'hyparquet-writer/src/snappy.js';
 import { decompressSnappy } from '../../../api/api.ts';
-import type { MsRange } from '../../../base/ms-ranges.ts';
+import type { MsRange } from '../../../base/time/ms-ranges.ts';
 import { BYTES, ProtobufCursor, ProtobufWriter } from '../../../codecs/protobuf/api.ts';
 import {
   ABSENT,

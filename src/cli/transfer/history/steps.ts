@@ -4,8 +4,8 @@ import { createReadStream, statSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { pipeline, type Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
-import { sumOf } from '../../../base/arithmetic.ts';
-import type { MsRange } from '../../../base/ms-ranges.ts';
+import { sumOf } from '../../../base/numbers/arithmetic.ts';
+import type { MsRange } from '../../../base/time/ms-ranges.ts';
 import { CommandError, EXIT } from '../../exit.ts';
 import { exportedParts, type ReadSlice, type SeriesPart } from './sources.ts';
 

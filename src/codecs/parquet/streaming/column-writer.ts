@@ -7,7 +7,7 @@ import { gzipSync } from 'node:zlib';
 import { ByteWriter } from 'hyparquet-writer';
 import { writePageHeader } from 'hyparquet-writer/src/datapage.js';
 import { writeRleBitPackedHybrid } from 'hyparquet-writer/src/encoding.js';
-import type { VectorView } from '../../../base/vector-view.ts';
+import type { VectorView } from '../../../base/rows/vector-view.ts';
 import { GrowingBytes, type PageValues, TextValues } from './page-values.ts';
 import type { Leaf } from './schema.ts';
 

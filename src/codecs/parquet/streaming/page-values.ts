@@ -7,7 +7,7 @@
  */
 import { ByteWriter } from 'hyparquet-writer';
 import { writeRleBitPackedHybrid } from 'hyparquet-writer/src/encoding.js';
-import { type VectorView, viewOf } from '../../../base/vector-view.ts';
+import { type VectorView, viewOf } from '../../../base/rows/vector-view.ts';
 
 export interface PageValues {
   readonly encoding: 'PLAIN' | 'RLE_DICTIONARY';

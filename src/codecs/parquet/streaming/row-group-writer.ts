@@ -1,6 +1,6 @@
 /** Collects the rows of a Parquet row group, compressed, in a chunk for each leaf column. */
 import { assertDefined } from '../../../base/assert.ts';
-import type { VectorView } from '../../../base/vector-view.ts';
+import type { VectorView } from '../../../base/rows/vector-view.ts';
 import { type EncodedColumn, ParquetColumn } from './column-writer.ts';
 import type { ParquetSchema, SchemaNode } from './schema.ts';
 

@@ -6,7 +6,7 @@ import {
   decompressLz4,
   decompressLz4Raw,
 } from 'hyparquet-compressors';
-import { joined } from '../../../base/bytes.ts';
+import { joined } from '../../../base/bytes/bytes.ts';
 import { decodeSnappy, ZstandardDecoder } from '../../compression/api.ts';
 
 interface Codec {

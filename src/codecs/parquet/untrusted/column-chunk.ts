@@ -16,8 +16,8 @@ import {
   isFlatColumn,
 } from 'hyparquet/src/schema.js';
 import { flatten } from 'hyparquet/src/utils.js';
-import type { StoredFile } from '../../../base/bytes.ts';
-import { readRange } from '../../../base/bytes.ts';
+import type { StoredFile } from '../../../base/bytes/bytes.ts';
+import { readRange } from '../../../base/bytes/bytes.ts';
 import { PARQUET_PAGE_BYTES_MAX } from '../../../base/limits/formats.ts';
 import { STRUCTURE, ThriftReader } from '../thrift-reader.ts';
 import { decompressPage } from './codecs.ts';

@@ -4,7 +4,7 @@
  */
 import type { DataReader, Encoding } from 'hyparquet';
 import { readRleBitPackedHybrid } from 'hyparquet/src/encoding.js';
-import { sumOf } from '../../../base/arithmetic.ts';
+import { sumOf } from '../../../base/numbers/arithmetic.ts';
 
 /** The checked values of a data page. */
 export interface PageValues extends DataReader {

@@ -3,8 +3,8 @@
  * its structure is checked before it is parsed, and its counts before any row is read.
  */
 import { type FileMetaData, parquetMetadata, type RowGroup } from 'hyparquet';
-import type { StoredFile } from '../../../base/bytes.ts';
-import { readRange } from '../../../base/bytes.ts';
+import type { StoredFile } from '../../../base/bytes/bytes.ts';
+import { readRange } from '../../../base/bytes/bytes.ts';
 import {
   PARQUET_CHUNK_VALUES_MAX,
   PARQUET_FOOTER_BYTES_MAX,

@@ -2,7 +2,7 @@
 import type { ColumnMetaData, DecodedArray, ParquetParsers, RowGroup, SchemaTree } from 'hyparquet';
 import { assembleNested } from 'hyparquet/src/assemble.js';
 import { DEFAULT_PARSERS } from 'hyparquet/src/convert.js';
-import type { StoredFile } from '../../../base/bytes.ts';
+import type { StoredFile } from '../../../base/bytes/bytes.ts';
 import { readChunk } from './column-chunk.ts';
 
 const DAY_NANOS = 86_400_000_000_000n;

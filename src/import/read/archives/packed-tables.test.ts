@@ -3,7 +3,7 @@ import { gzipSync } from 'node:zlib';
 import { Uint8ArrayReader, Uint8ArrayWriter, ZipWriter } from '@zip.js/zip.js';
 import { parquetWriteBuffer } from 'hyparquet-writer';
 import { expect, test } from 'vitest';
-import { surveyOf } from '../../../../test/support/packed-files.ts';
+import { surveyOf } from '../../../../test/support/inputs/packed-files.ts';
 
 const CSV = Buffer.from('time,site,value\n2026-12-18 08:00,a,1.5\n2026-12-18 08:01,a,2.5\n');
 const PARQUET = new Uint8Array(

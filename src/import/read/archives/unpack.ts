@@ -1,5 +1,5 @@
 /** Unpacks container files (packed-file.ts). All tables are streamed. */
-import { joined, readRange } from '../../../base/bytes.ts';
+import { joined, readRange } from '../../../base/bytes/bytes.ts';
 import { ZstandardDecoder } from '../../../codecs/compression/api.ts';
 import { whyIgnored } from '../../detect/file-names.ts';
 import type { IgnoredInput, InnerFile, StoredFile } from '../rows.ts';

@@ -1,7 +1,12 @@
 /** Workbooks as programs write them, compared with read-excel-file where it can read them. */
 import readWorkbook from 'read-excel-file/universal';
 import { expect, test } from 'vitest';
-import { storeOf, surveyOf, workbookFiles, zipOf } from '../../../../test/support/packed-files.ts';
+import {
+  storeOf,
+  surveyOf,
+  workbookFiles,
+  zipOf,
+} from '../../../../test/support/inputs/packed-files.ts';
 import { csvLine } from '../../../codecs/text/row-text.ts';
 import { dateText } from '../../../codecs/xlsx/read/cell-dates.ts';
 import { type XmlHandler, XmlReader } from '../../../codecs/xlsx/read/xml-reader.ts';

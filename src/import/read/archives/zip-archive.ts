@@ -1,6 +1,6 @@
 /** Lists and streams the entries of a ZIP archive. */
 import { type FileEntry, Reader, ZipReader } from '@zip.js/zip.js/lib/zip-core-custom.js';
-import { readRange } from '../../../base/bytes.ts';
+import { readRange } from '../../../base/bytes/bytes.ts';
 import { ARCHIVE_ENTRIES_MAX } from '../../../base/limits/formats.ts';
 import type { InnerFile, StoredFile } from '../rows.ts';
 import { checkUnpackedSize } from './unpacked-size.ts';

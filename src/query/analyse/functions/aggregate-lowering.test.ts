@@ -1,6 +1,6 @@
 /** Runs the SQL of aggregates and window functions in a real engine. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { SqlBench } from '../../../../test/support/sql-bench.ts';
+import { SqlBench } from '../../../../test/support/sql/sql-bench.ts';
 import {
   BIGINT,
   BOOLEAN,

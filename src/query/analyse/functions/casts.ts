@@ -7,7 +7,7 @@
  */
 
 import { assert } from '../../../base/assert.ts';
-import { quotedText, textLiteral } from '../../../base/sql-quotes.ts';
+import { quotedText, textLiteral } from '../../../base/text/sql-quotes.ts';
 import {
   displayType,
   JSON_TYPE,

@@ -12,7 +12,7 @@
  * `reduce(a, 0, (s, x) -> s + x, …)` over doubles has a state of type double.
  */
 import { assert, assertDefined } from '../../../base/assert.ts';
-import { coercionCost, commonSuperType } from '../coercion.ts';
+import { coercionCost, commonSuperType } from '../expressions/coercion.ts';
 import { hasTrait, innerTypes, type SqlType, sameType, UNKNOWN, withInnerTypes } from '../types.ts';
 import type { FunctionOverload, TypePattern } from './overload.ts';
 

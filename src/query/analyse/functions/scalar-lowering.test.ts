@@ -10,7 +10,7 @@ import {
   type Typed,
   ts,
   typed,
-} from '../../../../test/support/sql-bench.ts';
+} from '../../../../test/support/sql/sql-bench.ts';
 import {
   arrayOf,
   BIGINT,

@@ -6,7 +6,7 @@
  * error(), a cast is not volatile, so it can be used inside TRY() and is evaluated only for the
  * rows of its CASE branch. engine-texts.ts extracts the message from the failed cast's error.
  */
-import { quotedText } from '../../../base/sql-quotes.ts';
+import { quotedText } from '../../../base/text/sql-quotes.ts';
 
 export const ERROR_MARK = 'tessera:';
 

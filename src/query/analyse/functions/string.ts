@@ -1,5 +1,5 @@
 /** String functions. Positions start at 1 and count code points. */
-import { quotedText } from '../../../base/sql-quotes.ts';
+import { quotedText } from '../../../base/text/sql-quotes.ts';
 import { arrayOf, physicalType, type SqlType, VARCHAR } from '../types.ts';
 import { joinText } from './array.ts';
 import { castText } from './casts.ts';

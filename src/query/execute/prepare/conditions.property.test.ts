@@ -12,7 +12,7 @@ import {
   FIRST,
   type Row,
   write,
-} from '../../../../test/support/random-statements.ts';
+} from '../../../../test/support/sql/random-statements.ts';
 
 const ROWS = 2500;
 /** Some of them lie between two numbers of single precision, or beyond all of them. */

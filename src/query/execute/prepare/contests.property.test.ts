@@ -21,7 +21,7 @@ import {
   rowQuery,
   rows,
   write,
-} from '../../../../test/support/random-statements.ts';
+} from '../../../../test/support/sql/random-statements.ts';
 
 const VERSIONS = [1, 2, 3];
 

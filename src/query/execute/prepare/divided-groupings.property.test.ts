@@ -15,7 +15,7 @@ import {
   FIRST,
   rows,
   write,
-} from '../../../../test/support/random-statements.ts';
+} from '../../../../test/support/sql/random-statements.ts';
 
 /** The rows are of 67 minutes from 20:00 on. */
 const KEYS = [

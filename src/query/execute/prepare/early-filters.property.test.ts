@@ -7,7 +7,12 @@ import fc from 'fast-check';
 import { test } from 'vitest';
 import { withDatabase } from '../../../../test/differential/database.ts';
 import { scaled } from '../../../../test/harness/scale.ts';
-import { expectSameRows, FIRST, rows, write } from '../../../../test/support/random-statements.ts';
+import {
+  expectSameRows,
+  FIRST,
+  rows,
+  write,
+} from '../../../../test/support/sql/random-statements.ts';
 
 /** A kernel makes these groups, as is expected of all statements that are compared. */
 const SOME = '(SELECT count(*) FROM iot.sensors) > 0';

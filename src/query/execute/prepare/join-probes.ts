@@ -6,13 +6,13 @@
  * The second probe makes sure that the pruning hides no row of the statement's snapshot.
  */
 
-import { sumOf } from '../../../base/arithmetic.ts';
+import { type Waits, waitFor } from '../../../base/concurrency/waits.ts';
 import {
   JOIN_KEYS_MAX,
   JOIN_PROBES_MAX,
   QUERY_PAGE_BYTES_MAX,
 } from '../../../base/limits/query.ts';
-import { type Waits, waitFor } from '../../../base/waits.ts';
+import { sumOf } from '../../../base/numbers/arithmetic.ts';
 import type { MemoryStore } from '../../../memory/api.ts';
 import { RunFailure, type Thresholds } from '../../../operators/api.ts';
 import { generationsOf } from '../../../tiles/api.ts';

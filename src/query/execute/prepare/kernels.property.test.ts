@@ -21,7 +21,7 @@ import {
   rowQuery,
   rows,
   write,
-} from '../../../../test/support/random-statements.ts';
+} from '../../../../test/support/sql/random-statements.ts';
 import { assertDefined } from '../../../base/assert.ts';
 
 async function load(database: Database, first: readonly Row[], late: readonly Row[]) {

@@ -5,7 +5,13 @@ import { expect, test } from 'vitest';
 import { expectReferenceResult } from '../../../../test/differential/compare.ts';
 import { withDatabase } from '../../../../test/differential/database.ts';
 import { scaled } from '../../../../test/harness/scale.ts';
-import { at, FIRST, type Row, rows, write } from '../../../../test/support/random-statements.ts';
+import {
+  at,
+  FIRST,
+  type Row,
+  rows,
+  write,
+} from '../../../../test/support/sql/random-statements.ts';
 
 const second = fc.integer({ min: -100, max: 4100 });
 const condition = fc.oneof(

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { expectReferenceResult } from '../../../../test/differential/compare.ts';
 import { Database } from '../../../../test/differential/database.ts';
-import { expectSameRows, type Row, write } from '../../../../test/support/random-statements.ts';
+import { expectSameRows, type Row, write } from '../../../../test/support/sql/random-statements.ts';
 
 const HOSTS = ['a', 'b', 'c', 'd', 'e'];
 const EDGES = [-(2 ** 31) - 1, -(2 ** 31), -1, 0, 7, 2 ** 31 - 1, 2 ** 31, 2 ** 32 + 7];

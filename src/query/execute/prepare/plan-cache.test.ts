@@ -4,10 +4,10 @@
 
 import fc from 'fast-check';
 import { beforeAll, describe, expect, it, test } from 'vitest';
-import { OWNER, START_MS } from '../../../../test/support/new-catalog.ts';
-import { type IngestWorld, newIngest } from '../../../../test/support/new-ingest.ts';
-import { newMagnetic } from '../../../../test/support/new-magnetic.ts';
-import { prepareAtOnce } from '../../../../test/support/prepare-at-once.ts';
+import { OWNER, START_MS } from '../../../../test/support/components/new-catalog.ts';
+import { type IngestWorld, newIngest } from '../../../../test/support/components/new-ingest.ts';
+import { newMagnetic } from '../../../../test/support/components/new-magnetic.ts';
+import { prepareAtOnce } from '../../../../test/support/sql/prepare-at-once.ts';
 import { FastPaths } from '../../../base/fast-paths.ts';
 import { PLAN_CACHE_CONSTANTS_MAX } from '../../../base/limits/query.ts';
 import type { MagneticStore } from '../../../magnetic/api.ts';

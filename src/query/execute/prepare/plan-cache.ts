@@ -17,7 +17,7 @@ import {
   PLAN_CACHE_ENTRIES_MAX,
 } from '../../../base/limits/query.ts';
 import type { TableEntry } from '../../../catalog/api.ts';
-import { CacheCounts } from '../../../host/cache-counts.ts';
+import { CacheCounts } from '../../../host/metrics/cache-counts.ts';
 import type { ScanKernel } from '../../../operators/api.ts';
 import type { AnalysedQuery, ColumnRef } from '../../analyse/api.ts';
 import { mapOperands, operandsOf, walk, walkExpression } from '../../analyse/tree.ts';

@@ -6,9 +6,9 @@
 
 import type { TableId } from '../../../base/brand.ts';
 import { tableResource } from '../../../base/caller.ts';
+import { runSteps, type Steps } from '../../../base/concurrency/steps.ts';
 import { validation } from '../../../base/errors.ts';
 import { FastPaths } from '../../../base/fast-paths.ts';
-import { runSteps, type Steps } from '../../../base/steps.ts';
 import type { AccountCatalog } from '../../../catalog/api.ts';
 import type { Clock } from '../../../host/clock.ts';
 import type { MetricsRequest } from '../../../promql/api.ts';

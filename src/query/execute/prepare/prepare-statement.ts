@@ -6,8 +6,9 @@
  * It yields whatever it has to wait for, and is synchronous if that is nothing. A snapshot holds
  * memory, so it is taken last and released when the statement ends.
  */
+
+import { type Waits, waitFor } from '../../../base/concurrency/waits.ts';
 import { ServiceError } from '../../../base/errors.ts';
-import { type Waits, waitFor } from '../../../base/waits.ts';
 import type { AccountCatalog } from '../../../catalog/api.ts';
 import { nowNanos } from '../../../host/clock.ts';
 import {

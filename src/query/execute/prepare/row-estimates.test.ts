@@ -1,9 +1,9 @@
 /** Tests which statements pay for telling DuckDB how many rows their objects have. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Database } from '../../../../test/differential/database.ts';
-import { OWNER } from '../../../../test/support/new-catalog.ts';
-import { prepareAtOnce } from '../../../../test/support/prepare-at-once.ts';
-import { FIRST, write } from '../../../../test/support/random-statements.ts';
+import { OWNER } from '../../../../test/support/components/new-catalog.ts';
+import { prepareAtOnce } from '../../../../test/support/sql/prepare-at-once.ts';
+import { FIRST, write } from '../../../../test/support/sql/random-statements.ts';
 
 let database: Database;
 beforeAll(async () => {

@@ -9,7 +9,7 @@ import { test } from 'vitest';
 import { expectReferenceResult } from '../../../../test/differential/compare.ts';
 import { withDatabase } from '../../../../test/differential/database.ts';
 import { scaled } from '../../../../test/harness/scale.ts';
-import { at, FIRST, rows, write } from '../../../../test/support/random-statements.ts';
+import { at, FIRST, rows, write } from '../../../../test/support/sql/random-statements.ts';
 
 const OVER = 'OVER (PARTITION BY host, region, measure_name ORDER BY time)';
 const statement = fc

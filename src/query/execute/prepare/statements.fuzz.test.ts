@@ -1,10 +1,14 @@
 /** No statement makes the parser, the analyser or the planner fail with an internal error. */
 import fc from 'fast-check';
 import { beforeAll, expect, test } from 'vitest';
-import { LONG_STATEMENTS } from '../../../../test/support/long-statements.ts';
-import { expectClientError, FUZZ_RUNS, mutatedWords } from '../../../../test/support/mutations.ts';
-import { OWNER, START_MS } from '../../../../test/support/new-catalog.ts';
-import { type IngestWorld, newIngest } from '../../../../test/support/new-ingest.ts';
+import { OWNER, START_MS } from '../../../../test/support/components/new-catalog.ts';
+import { type IngestWorld, newIngest } from '../../../../test/support/components/new-ingest.ts';
+import {
+  expectClientError,
+  FUZZ_RUNS,
+  mutatedWords,
+} from '../../../../test/support/inputs/mutations.ts';
+import { LONG_STATEMENTS } from '../../../../test/support/workloads/long-statements.ts';
 import { MUTATION_CONDITIONS_MAX } from '../../../base/limits/query.ts';
 import { planStatement } from './plan-statement.ts';
 

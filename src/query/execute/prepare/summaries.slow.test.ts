@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { expectReferenceResult } from '../../../../test/differential/compare.ts';
 import { Database, withDatabase } from '../../../../test/differential/database.ts';
 import { scaled } from '../../../../test/harness/scale.ts';
-import { at, FIRST, type Row, write } from '../../../../test/support/random-statements.ts';
+import { at, FIRST, type Row, write } from '../../../../test/support/sql/random-statements.ts';
 
 let database: Database;
 

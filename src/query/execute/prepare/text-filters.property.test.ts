@@ -12,7 +12,7 @@ import {
   FIRST,
   type Row,
   write,
-} from '../../../../test/support/random-statements.ts';
+} from '../../../../test/support/sql/random-statements.ts';
 
 const TEXTS = [
   'https://shop.example.com/a%20b/c?source=mail&page=2#top',

@@ -1,8 +1,8 @@
 /** Tests that strings and names which look like generated SQL reach the engine unchanged. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Database, REFERENCE_HINT } from '../../../../test/differential/database.ts';
-import { type Row, write } from '../../../../test/support/random-statements.ts';
-import { quotedName, quotedText } from '../../../base/sql-quotes.ts';
+import { type Row, write } from '../../../../test/support/sql/random-statements.ts';
+import { quotedName, quotedText } from '../../../base/text/sql-quotes.ts';
 
 const SCAN = 'tile_scan(0)';
 

@@ -1,7 +1,7 @@
 /** Tests SQL over a table with 1,000 sparse columns, on an engine with little memory. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Database } from '../../../../test/differential/database.ts';
-import { type Row, write } from '../../../../test/support/random-statements.ts';
+import { type Row, write } from '../../../../test/support/sql/random-statements.ts';
 
 const ROWS = 10;
 const ROW_COLUMNS = 100;

@@ -6,10 +6,10 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { expectReferenceResult } from '../../../../test/differential/compare.ts';
 import { Database, withDatabase } from '../../../../test/differential/database.ts';
-import { OWNER } from '../../../../test/support/new-catalog.ts';
-import { newMagnetic } from '../../../../test/support/new-magnetic.ts';
-import { prepareAtOnce } from '../../../../test/support/prepare-at-once.ts';
-import { FIRST, type Row, write } from '../../../../test/support/random-statements.ts';
+import { OWNER } from '../../../../test/support/components/new-catalog.ts';
+import { newMagnetic } from '../../../../test/support/components/new-magnetic.ts';
+import { prepareAtOnce } from '../../../../test/support/sql/prepare-at-once.ts';
+import { FIRST, type Row, write } from '../../../../test/support/sql/random-statements.ts';
 
 function rowOf(at: number, value = (at * 37) % 101): Row {
   const cells = [

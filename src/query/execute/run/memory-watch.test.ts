@@ -4,7 +4,7 @@ import {
   QUERY_MEMORY_GRACE_MS,
   QUERY_MEMORY_MARGIN_BYTES,
 } from '../../../base/limits/query.ts';
-import type { ProcessMemory } from '../../../host/process-memory.ts';
+import type { ProcessMemory } from '../../../host/memory/process-memory.ts';
 import { MemoryWatch } from './memory-watch.ts';
 
 const LIMIT = 1_000_000_000;

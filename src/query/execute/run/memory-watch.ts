@@ -24,8 +24,8 @@ import {
   QUERY_MEMORY_GRACE_MS,
   QUERY_MEMORY_MARGIN_BYTES,
 } from '../../../base/limits/query.ts';
-import type { MemoryBudget } from '../../../host/memory-budget.ts';
-import type { ProcessMemory } from '../../../host/process-memory.ts';
+import type { MemoryBudget } from '../../../host/memory/memory-budget.ts';
+import type { ProcessMemory } from '../../../host/memory/process-memory.ts';
 import type { Timers } from '../../../host/timers.ts';
 
 /**

@@ -1,7 +1,7 @@
 /** The metrics of the worker pool as a whole. */
 import { Gauge } from 'prom-client';
-import { Counter } from '../../../host/hot-metrics.ts';
-import type { Registry } from '../../../host/metrics.ts';
+import { Counter } from '../../../host/metrics/hot-metrics.ts';
+import type { Registry } from '../../../host/metrics/metrics.ts';
 
 export interface WorkerPoolMetrics {
   readonly memory: Gauge;

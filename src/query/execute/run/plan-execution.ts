@@ -1,8 +1,8 @@
 /** Runs a physical plan whose exchanges have run, in the calling thread. */
 
-import { sumOf } from '../../../base/arithmetic.ts';
 import { assertDefined } from '../../../base/assert.ts';
-import { renderSql } from '../../../base/sql-template.ts';
+import { sumOf } from '../../../base/numbers/arithmetic.ts';
+import { renderSql } from '../../../base/text/sql-template.ts';
 import type { ResultStream, ScanSource } from '../../../engine/api.ts';
 import { type Fragment, scanOf } from '../../../operators/api.ts';
 import { resultRowsOf } from '../../../promql/api.ts';

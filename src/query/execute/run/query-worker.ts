@@ -16,7 +16,7 @@
 import { Worker } from 'node:worker_threads';
 import { assertDefined } from '../../../base/assert.ts';
 import { QUERY_CANCEL_MS_MAX, WORKER_SILENCE_MS_MAX } from '../../../base/limits/query.ts';
-import { movable, post } from '../../../host/thread-messages.ts';
+import { movable, post } from '../../../host/threads/thread-messages.ts';
 import type { Timers } from '../../../host/timers.ts';
 import { type PinObject, PinServer } from '../../../magnetic/api.ts';
 import type { SlabFeed } from '../../../memory/api.ts';

@@ -2,7 +2,7 @@
 
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { SPILL_FOLDER } from '../../../../test/support/spill-folder.ts';
+import { SPILL_FOLDER } from '../../../../test/support/servers/spill-folder.ts';
 import { assert } from '../../../base/assert.ts';
 import { type Engine, openEngine } from '../../../engine/api.ts';
 import { Slabs } from '../../../memory/api.ts';

@@ -6,7 +6,7 @@
 
 import { assertDefined } from '../../../base/assert.ts';
 import { EngineError, type ResultStream } from '../../../engine/api.ts';
-import { movableCopy } from '../../../host/thread-messages.ts';
+import { movableCopy } from '../../../host/threads/thread-messages.ts';
 import type { PinObject } from '../../../magnetic/api.ts';
 import {
   type FragmentResult,

@@ -3,9 +3,9 @@
  */
 
 import { afterEach, describe, expect, test } from 'vitest';
-import { SPILL_FOLDER } from '../../../../test/support/spill-folder.ts';
+import { SPILL_FOLDER } from '../../../../test/support/servers/spill-folder.ts';
 import { createLogger } from '../../../host/logger.ts';
-import { createRegistry } from '../../../host/metrics.ts';
+import { createRegistry } from '../../../host/metrics/metrics.ts';
 import type { Timers } from '../../../host/timers.ts';
 import type { MemoryStore } from '../../../memory/api.ts';
 import { workerPoolMetrics } from './metrics.ts';

@@ -13,16 +13,16 @@
  * statement-pages.ts limits how many statements run concurrently.
  */
 
-import { sumOf } from '../../../base/arithmetic.ts';
 import { assertDefined } from '../../../base/assert.ts';
 import {
   GIVE_WAY_MS_MAX,
   WORKER_POOL_STOP_MS_MAX,
   WORKERS_RETIRED_MAX,
 } from '../../../base/limits/query.ts';
+import { sumOf } from '../../../base/numbers/arithmetic.ts';
 import type { Logger } from '../../../host/logger.ts';
-import type { MemoryBudget } from '../../../host/memory-budget.ts';
-import type { ProcessMemory } from '../../../host/process-memory.ts';
+import type { MemoryBudget } from '../../../host/memory/memory-budget.ts';
+import type { ProcessMemory } from '../../../host/memory/process-memory.ts';
 import type { Timers } from '../../../host/timers.ts';
 import type { PinObject } from '../../../magnetic/api.ts';
 import type { LentMemory, MemoryStore, TileImage } from '../../../memory/api.ts';

@@ -3,7 +3,7 @@
  * plan with the work of each operator and the time of each step.
  */
 
-import { sumOf } from '../../../base/arithmetic.ts';
+import { sumOf } from '../../../base/numbers/arithmetic.ts';
 import type { Clock } from '../../../host/clock.ts';
 import { type StoreTraffic, sumOfTraffic } from '../../../magnetic/api.ts';
 import {

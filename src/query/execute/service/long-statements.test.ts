@@ -1,10 +1,10 @@
 /** Tests planning that pauses, with changes to the catalog during each of its pauses. */
 import { expect, test, vi } from 'vitest';
-import { OWNER, START_MS } from '../../../../test/support/new-catalog.ts';
-import { type IngestWorld, newIngest } from '../../../../test/support/new-ingest.ts';
+import { OWNER, START_MS } from '../../../../test/support/components/new-catalog.ts';
+import { type IngestWorld, newIngest } from '../../../../test/support/components/new-ingest.ts';
+import { runSteps, type Steps } from '../../../base/concurrency/steps.ts';
 import { ServiceError } from '../../../base/errors.ts';
 import { PLANNING_TRIES_MAX, TOKENS_PER_TURN } from '../../../base/limits/query.ts';
-import { runSteps, type Steps } from '../../../base/steps.ts';
 import type { AlterTable } from '../../../catalog/api.ts';
 import { nextTurn } from '../../../host/timers.ts';
 import { tokenize, tokenizeInSteps } from '../../parse/lexer.ts';

@@ -6,13 +6,14 @@
  *
  * One statement is processed at a time, because its trees can take tens of megabytes.
  */
+
+import { Semaphore } from '../../../base/concurrency/semaphore.ts';
+import type { Steps } from '../../../base/concurrency/steps.ts';
 import {
   PLANNED_AT_ONCE_CHARS_MAX,
   PLANNING_TRIES_MAX,
   QUERIES_WAITING_MAX,
 } from '../../../base/limits/query.ts';
-import { Semaphore } from '../../../base/semaphore.ts';
-import type { Steps } from '../../../base/steps.ts';
 import type { AccountState } from '../../../catalog/api.ts';
 import { nowNanos } from '../../../host/clock.ts';
 import { nextTurn } from '../../../host/timers.ts';

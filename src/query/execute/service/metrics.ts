@@ -1,7 +1,7 @@
 /** The metrics of queries. */
 import { Gauge } from 'prom-client';
-import { Counter, Histogram } from '../../../host/hot-metrics.ts';
-import type { Registry } from '../../../host/metrics.ts';
+import { Counter, Histogram } from '../../../host/metrics/hot-metrics.ts';
+import type { Registry } from '../../../host/metrics/metrics.ts';
 
 export interface QueryMetrics {
   readonly queries: Counter<'outcome'>;

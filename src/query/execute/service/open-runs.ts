@@ -15,7 +15,7 @@
  * usual error for an expired token.
  */
 import { LRUCache } from 'lru-cache';
-import { sumOf } from '../../../base/arithmetic.ts';
+import { Shares } from '../../../base/concurrency/shares.ts';
 import { ServiceError } from '../../../base/errors.ts';
 import {
   RESULT_UNREAD_MS_MAX,
@@ -30,10 +30,10 @@ import {
   QUERY_IDLE_MS_MAX,
   QUERY_RETURN_MS_MAX,
 } from '../../../base/limits/query.ts';
-import { Shares } from '../../../base/shares.ts';
+import { sumOf } from '../../../base/numbers/arithmetic.ts';
 import type { Clock } from '../../../host/clock.ts';
 import type { Logger } from '../../../host/logger.ts';
-import type { MemoryConsumers } from '../../../host/memory-budget.ts';
+import type { MemoryConsumers } from '../../../host/memory/memory-budget.ts';
 import type { Timers } from '../../../host/timers.ts';
 import type { MemoryStore } from '../../../memory/api.ts';
 import type { RunningQuery } from '../../statements/show/present-rows.ts';

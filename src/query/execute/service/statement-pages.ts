@@ -16,6 +16,7 @@
  */
 
 import { assert, assertDefined } from '../../../base/assert.ts';
+import { type CancelWait, Semaphore } from '../../../base/concurrency/semaphore.ts';
 import { ServiceError, validation } from '../../../base/errors.ts';
 import { type FastPath, FastPaths } from '../../../base/fast-paths.ts';
 import {
@@ -25,9 +26,8 @@ import {
   QUERY_PAGE_BYTES_MAX,
   QUERY_QUEUE_MS_MAX,
 } from '../../../base/limits/query.ts';
-import { type CancelWait, Semaphore } from '../../../base/semaphore.ts';
 import { queryConcurrencyOf } from '../../../catalog/api.ts';
-import { cacheInHeap } from '../../../host/memory-budget.ts';
+import { cacheInHeap } from '../../../host/memory/memory-budget.ts';
 import { ReadCancelled, SummaryCache } from '../../../magnetic/api.ts';
 import { RunFailure, THRESHOLDS } from '../../../operators/api.ts';
 import { TileDictionaries } from '../../../scan/api.ts';

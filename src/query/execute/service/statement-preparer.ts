@@ -2,11 +2,11 @@
 
 import type { TableId } from '../../../base/brand.ts';
 import type { Caller } from '../../../base/caller.ts';
-import { runWaits } from '../../../base/waits.ts';
+import { runWaits } from '../../../base/concurrency/waits.ts';
 import type { Catalog } from '../../../catalog/api.ts';
 import type { Clock } from '../../../host/clock.ts';
 import type { Logger } from '../../../host/logger.ts';
-import { cacheInHeap, type MemoryConsumers } from '../../../host/memory-budget.ts';
+import { cacheInHeap, type MemoryConsumers } from '../../../host/memory/memory-budget.ts';
 import type { Timers } from '../../../host/timers.ts';
 import type { MagneticStore } from '../../../magnetic/api.ts';
 import type { MemoryStore } from '../../../memory/api.ts';

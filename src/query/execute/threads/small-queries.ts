@@ -23,7 +23,7 @@ import {
 } from '../../../base/limits/query.ts';
 import { type AccountState, stateWithTable, TableSchema } from '../../../catalog/api.ts';
 import { type Clock, nowNanos } from '../../../host/clock.ts';
-import { movableCopy } from '../../../host/thread-messages.ts';
+import { movableCopy } from '../../../host/threads/thread-messages.ts';
 import { SummaryCache } from '../../../magnetic/api.ts';
 import type { Slabs, SnapshotDescriptor, TileSnapshot } from '../../../memory/api.ts';
 import { THRESHOLDS } from '../../../operators/api.ts';

@@ -5,10 +5,10 @@
  */
 
 import { LRUCache } from 'lru-cache';
-import { sumOf } from '../../../base/arithmetic.ts';
 import type { Caller } from '../../../base/caller.ts';
 import type { FastPath } from '../../../base/fast-paths.ts';
 import { QUERIES_ENDED_BYTES_MAX, QUERY_IDLE_MS_MAX } from '../../../base/limits/query.ts';
+import { sumOf } from '../../../base/numbers/arithmetic.ts';
 import type { TableEntry } from '../../../catalog/api.ts';
 import type { SlabFeed } from '../../../memory/api.ts';
 import { THRESHOLDS } from '../../../operators/api.ts';

@@ -10,7 +10,7 @@
  * Some aggregates read everything themselves instead (one-thread.ts).
  */
 
-import { sumOf } from '../../../base/arithmetic.ts';
+import { sumOf } from '../../../base/numbers/arithmetic.ts';
 import {
   type Aggregate,
   alwaysFits,

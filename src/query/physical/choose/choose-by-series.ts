@@ -2,7 +2,7 @@
  * Decides whether ordered operators replace SQL. They hold all their objects decoded, and one
  * partition at a time, whereas SQL can use the disk.
  */
-import { sumOf } from '../../../base/arithmetic.ts';
+import { sumOf } from '../../../base/numbers/arithmetic.ts';
 import {
   type BySeries,
   COSTS,

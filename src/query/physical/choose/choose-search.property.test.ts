@@ -5,7 +5,7 @@ import { afterAll, beforeAll, test } from 'vitest';
 import { expectReferenceResult } from '../../../../test/differential/compare.ts';
 import { Database } from '../../../../test/differential/database.ts';
 import { scaled } from '../../../../test/harness/scale.ts';
-import { at, FIRST, type Row, write } from '../../../../test/support/random-statements.ts';
+import { at, FIRST, type Row, write } from '../../../../test/support/sql/random-statements.ts';
 
 /** The doubles of each object. The last ones stay in the memory store. */
 const DOUBLES: readonly (readonly (string | undefined)[])[] = [

@@ -1,7 +1,7 @@
 /** Chooses the SQL that computes what aggregates leave of a query, and its other inputs. */
 
 import type { FastPaths } from '../../../base/fast-paths.ts';
-import { withRelations } from '../../../base/sql-template.ts';
+import { withRelations } from '../../../base/text/sql-template.ts';
 import { OBJECT_ROW_GROUP_ROWS } from '../../../magnetic/api.ts';
 import { type Aggregate, type BySeries, partitionsIn } from '../../../operators/api.ts';
 import { subqueryOf, walk } from '../../analyse/tree.ts';

@@ -4,7 +4,7 @@
  * states.
  */
 
-import { sumOf } from '../../../base/arithmetic.ts';
+import { sumOf } from '../../../base/numbers/arithmetic.ts';
 import { extentsOf, isDecodable, isInMemory, rowsOf, valueKeysOf } from '../../../operators/api.ts';
 import { exactKernel } from '../rules/exact-states.ts';
 import { cachedTexts, canRunWhole, sampledTexts } from '../rules/many-texts.ts';

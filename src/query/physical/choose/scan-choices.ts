@@ -7,10 +7,10 @@
  *              └ objects too ──► a relation of several branches, for SQL (table-relation.ts)
  */
 
-import { sumOf } from '../../../base/arithmetic.ts';
 import { assertDefined } from '../../../base/assert.ts';
 import type { FastPaths } from '../../../base/fast-paths.ts';
-import type { SqlTemplate } from '../../../base/sql-template.ts';
+import { sumOf } from '../../../base/numbers/arithmetic.ts';
+import type { SqlTemplate } from '../../../base/text/sql-template.ts';
 import {
   type Aggregate,
   type BySeries,

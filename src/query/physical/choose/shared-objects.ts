@@ -1,5 +1,5 @@
 /** Divides the objects of a scan among the processes of a cluster. */
-import { sumOf } from '../../../base/arithmetic.ts';
+import { sumOf } from '../../../base/numbers/arithmetic.ts';
 import {
   cachedBytes,
   cachedCells,

@@ -1,13 +1,13 @@
 /** Tests the SQL of scans that read hot rows and objects, with a real engine and real tiles. */
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { START_MS } from '../../../../test/support/new-catalog.ts';
-import { type IngestWorld, newIngest } from '../../../../test/support/new-ingest.ts';
-import { newMagnetic } from '../../../../test/support/new-magnetic.ts';
-import { writeObject } from '../../../../test/support/objects.ts';
+import { START_MS } from '../../../../test/support/components/new-catalog.ts';
+import { type IngestWorld, newIngest } from '../../../../test/support/components/new-ingest.ts';
+import { newMagnetic } from '../../../../test/support/components/new-magnetic.ts';
+import { writeObject } from '../../../../test/support/components/objects.ts';
 import { assertDefined } from '../../../base/assert.ts';
 import type { GenerationId, Nanos, TileId } from '../../../base/brand.ts';
-import { renderSql } from '../../../base/sql-template.ts';
+import { renderSql } from '../../../base/text/sql-template.ts';
 import type { RowBounds } from '../../../base/types.ts';
 import { type Engine, openEngine, readRows, type VectorValue } from '../../../engine/api.ts';
 import { type MagneticStore, objectLayout } from '../../../magnetic/api.ts';

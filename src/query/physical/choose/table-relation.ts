@@ -16,8 +16,8 @@
  * the names assigned by lowering.
  */
 
-import { sumOf } from '../../../base/arithmetic.ts';
-import { type SqlTemplate, scanSlot, sqlTemplate } from '../../../base/sql-template.ts';
+import { sumOf } from '../../../base/numbers/arithmetic.ts';
+import { type SqlTemplate, scanSlot, sqlTemplate } from '../../../base/text/sql-template.ts';
 import type { RowBounds } from '../../../base/types.ts';
 import type { TableEntry } from '../../../catalog/api.ts';
 import {

@@ -9,7 +9,7 @@
  *             scan 1: 4 tiles; filtered              (3200000 rows, 76800000 bytes, 0.04 ms)
  */
 
-import { sumOf } from '../../../base/arithmetic.ts';
+import { sumOf } from '../../../base/numbers/arithmetic.ts';
 import {
   type Aggregate,
   isInMemory,

@@ -1,6 +1,6 @@
 /** Describes what a scan reads, for EXPLAIN and for query insights. */
 
-import { sumOf } from '../../../base/arithmetic.ts';
+import { sumOf } from '../../../base/numbers/arithmetic.ts';
 import type { RowBounds } from '../../../base/types.ts';
 import type { TableEntry } from '../../../catalog/api.ts';
 import { type Exchange, scanOf } from '../../../operators/api.ts';

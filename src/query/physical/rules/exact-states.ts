@@ -5,7 +5,7 @@
  *     approx_percentile of varied doubles in many groups ─► lists of their values
  */
 
-import { sumOf } from '../../../base/arithmetic.ts';
+import { sumOf } from '../../../base/numbers/arithmetic.ts';
 import type { Slabs } from '../../../memory/api.ts';
 import {
   binsMax,

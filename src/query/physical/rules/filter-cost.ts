@@ -7,8 +7,8 @@
  * of the Timestream API, or that of the tile's longest string if this is greater.
  */
 
-import { sumOf } from '../../../base/arithmetic.ts';
 import { MEASURE_VALUE_BYTES_MAX } from '../../../base/limits/write.ts';
+import { sumOf } from '../../../base/numbers/arithmetic.ts';
 import {
   COSTS,
   extentsOf,

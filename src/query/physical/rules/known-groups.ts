@@ -7,8 +7,8 @@
  *              └ the others ──────────────► scanned
  */
 
-import { sumOf } from '../../../base/arithmetic.ts';
 import { assertDefined } from '../../../base/assert.ts';
+import { sumOf } from '../../../base/numbers/arithmetic.ts';
 import type { RowBounds } from '../../../base/types.ts';
 import { coversObject, isMetadataOnly, type ScanKernel } from '../../../operators/api.ts';
 import { encodeGroups, type PartialColumn, type PartialGroups } from '../../../scan/api.ts';

@@ -7,7 +7,7 @@
  * The column cache knows the distinct strings of its columns. Those of tiles are sampled.
  */
 
-import { sumOf } from '../../../base/arithmetic.ts';
+import { sumOf } from '../../../base/numbers/arithmetic.ts';
 import type { Slabs } from '../../../memory/api.ts';
 import {
   countedTextsOf,

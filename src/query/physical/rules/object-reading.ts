@@ -13,8 +13,8 @@
  *     otherwise ───────────────────────────────────────► until it finds too many groups
  */
 
-import { sumOf } from '../../../base/arithmetic.ts';
 import { SEAL_PIECE_BYTES } from '../../../base/limits/write.ts';
+import { sumOf } from '../../../base/numbers/arithmetic.ts';
 import type { RowBounds } from '../../../base/types.ts';
 import { OBJECT_ROW_GROUP_ROWS } from '../../../magnetic/api.ts';
 import {

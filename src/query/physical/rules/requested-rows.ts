@@ -1,6 +1,6 @@
 /** Estimates how much of an object a scan requests. Pure. */
 
-import { larger, smaller, sumOf } from '../../../base/arithmetic.ts';
+import { larger, smaller, sumOf } from '../../../base/numbers/arithmetic.ts';
 import type { RowBounds } from '../../../base/types.ts';
 import { COSTS } from '../../../operators/api.ts';
 import type { TileObject } from '../../../tiles/api.ts';

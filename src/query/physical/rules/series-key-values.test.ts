@@ -2,7 +2,7 @@
 
 import { expect, onTestFinished, test } from 'vitest';
 import { Database } from '../../../../test/differential/database.ts';
-import { FIRST, write } from '../../../../test/support/random-statements.ts';
+import { FIRST, write } from '../../../../test/support/sql/random-statements.ts';
 import { assertDefined } from '../../../base/assert.ts';
 import { ALL_TIMES } from '../../../base/types.ts';
 import { fitsKernel, type ScanKernel, THRESHOLDS } from '../../../operators/api.ts';

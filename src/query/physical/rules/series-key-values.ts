@@ -2,7 +2,7 @@
  * Bounds the number of groups that a kernel's dimension and measure name keys make. A grouping by
  * region has a few groups even if the table has a million series. No rows are read.
  */
-import { sumOf } from '../../../base/arithmetic.ts';
+import { sumOf } from '../../../base/numbers/arithmetic.ts';
 import { type Slabs, TileReader } from '../../../memory/api.ts';
 import type { ScanKernel } from '../../../operators/api.ts';
 import type { TileSources } from '../../../scan/api.ts';

@@ -1,5 +1,5 @@
 /** Decides whether a query runs as subplans, and how its rows are divided among them. Pure. */
-import { sumOf } from '../../../base/arithmetic.ts';
+import { sumOf } from '../../../base/numbers/arithmetic.ts';
 import { COSTS, groupsMax, readsBySeries, rowsOf, valueKeysOf } from '../../../operators/api.ts';
 import { MEASURE_NAME_ID, type TileObject } from '../../../tiles/api.ts';
 import { type Cut, cutsOf, sqlPlan } from '../../plan/api.ts';

@@ -1,5 +1,5 @@
 /** Divides the values of a key into intervals with similar numbers of rows. Pure. */
-import { sumOf } from '../../../base/arithmetic.ts';
+import { sumOf } from '../../../base/numbers/arithmetic.ts';
 import { MEASURE_NAME_ID, RANGE_CHARS_MAX, type TileObject } from '../../../tiles/api.ts';
 import type { KeyInterval } from '../../plan/api.ts';
 

@@ -1,7 +1,8 @@
 /** Divides the sources of a query's scans among its subplans. Pure. */
-import { sumOf } from '../../../base/arithmetic.ts';
+
 import { assertDefined } from '../../../base/assert.ts';
 import { SENT_ROWS_BYTES_MAX, SUBPLANS_MAX } from '../../../base/limits/cluster.ts';
+import { sumOf } from '../../../base/numbers/arithmetic.ts';
 import { OBJECT_ROW_GROUP_ROWS } from '../../../magnetic/api.ts';
 import { COSTS, mapSplits, rowsOf, type Split } from '../../../operators/api.ts';
 import {

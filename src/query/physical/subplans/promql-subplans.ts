@@ -2,7 +2,7 @@
  * Has other processes, or else the threads of this one, compute the large aggregations of a PromQL
  * query, each for some series.
  */
-import { sumOf } from '../../../base/arithmetic.ts';
+import { sumOf } from '../../../base/numbers/arithmetic.ts';
 import {
   cachedBytes,
   columnsIn,

@@ -6,7 +6,7 @@ import {
   scanSlot,
   sqlTemplate,
   withRelations,
-} from '../../../base/sql-template.ts';
+} from '../../../base/text/sql-template.ts';
 import {
   NO_FILTER,
   orderedColumn,

@@ -3,7 +3,7 @@
  * which all columns but the time are measures, followed by the columns that SQL computes of these.
  */
 import { FastPaths } from '../../../base/fast-paths.ts';
-import { ARRIVAL_COLUMN_NAME } from '../../../base/hidden-columns.ts';
+import { ARRIVAL_COLUMN_NAME } from '../../../base/rows/hidden-columns.ts';
 import type { StoredType } from '../../../base/types.ts';
 import {
   type KernelColumn,

@@ -11,10 +11,10 @@
 
 import { type Action, type Caller, databaseResource, tableResource } from '../../../base/caller.ts';
 import { ServiceError, validation } from '../../../base/errors.ts';
-import { likeMatcher } from '../../../base/like-matcher.ts';
 import { SYSTEM_VIEW_CHARS_MAX } from '../../../base/limits/query.ts';
-import { isMarkerTable } from '../../../base/metric-names.ts';
-import { quotedText } from '../../../base/sql-quotes.ts';
+import { isMarkerTable } from '../../../base/rows/metric-names.ts';
+import { likeMatcher } from '../../../base/text/like-matcher.ts';
+import { quotedText } from '../../../base/text/sql-quotes.ts';
 import {
   type AccountState,
   finalBefore,

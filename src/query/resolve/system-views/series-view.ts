@@ -1,6 +1,6 @@
 /** `system.metadata.series`, which counts the active series of tables by metric, job and label. */
 import { validation } from '../../../base/errors.ts';
-import { quotedName, quotedText } from '../../../base/sql-quotes.ts';
+import { quotedName, quotedText } from '../../../base/text/sql-quotes.ts';
 
 const TABLES_MAX = 20;
 

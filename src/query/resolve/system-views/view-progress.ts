@@ -1,5 +1,5 @@
 /** Measures how far the backfill or refresh of a materialized view has come. */
-import { sumOf } from '../../../base/arithmetic.ts';
+import { sumOf } from '../../../base/numbers/arithmetic.ts';
 import {
   type AccountState,
   binCount,

@@ -1,5 +1,5 @@
 /** Describes the bins in which a materialized view may lack rows that were written to its source. */
-import type { MsRange } from '../../../base/ms-ranges.ts';
+import type { MsRange } from '../../../base/time/ms-ranges.ts';
 import { type AccountState, ignoredBins, type MaterializedView } from '../../../catalog/api.ts';
 
 /** Returns the empty string if there are none. */

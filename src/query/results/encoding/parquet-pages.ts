@@ -6,11 +6,12 @@
  *
  * Readers start at the footer, so they reject a file that was interrupted.
  */
-import { sumOf } from '../../../base/arithmetic.ts';
+
 import { ServiceError } from '../../../base/errors.ts';
 import { PARQUET_RESULT_CHUNKS_MAX } from '../../../base/limits/query.ts';
+import { sumOf } from '../../../base/numbers/arithmetic.ts';
 import { MAGIC, ParquetFooter, RowGroupWriter } from '../../../codecs/parquet/api.ts';
-import { movable } from '../../../host/thread-messages.ts';
+import { movable } from '../../../host/threads/thread-messages.ts';
 import type { ResultColumn } from '../../analyse/types.ts';
 import { parquetSchema } from '../files/parquet-schema.ts';
 import { columnarEncoder, type ResultFraming, rowsThatFit } from './columnar-encoder.ts';

@@ -4,7 +4,7 @@
  */
 
 import type { ResultChunk } from '../../../engine/api.ts';
-import type { Disk } from '../../../host/disk.ts';
+import type { Disk } from '../../../host/files/disk.ts';
 import type { ResultColumn, Unload } from '../../analyse/api.ts';
 
 /** The columns of UNLOAD's result. Programs look them up by these names. */

@@ -14,11 +14,11 @@
  * together buffer too much, the one with the largest buffer is flushed.
  */
 
-import { sumOf } from '../../../base/arithmetic.ts';
 import { assert } from '../../../base/assert.ts';
 import { UNLOAD_MEMORY_BYTES_MAX, UNLOAD_PARTITIONS_MAX } from '../../../base/limits/unload.ts';
+import { sumOf } from '../../../base/numbers/arithmetic.ts';
 import type { ResultChunk, ResultStream } from '../../../engine/api.ts';
-import { type DiskFile, removeIfThere } from '../../../host/disk.ts';
+import { type DiskFile, removeIfThere } from '../../../host/files/disk.ts';
 import { RunFailure } from '../../../operators/api.ts';
 import type { ResultColumn, SqlType } from '../../analyse/api.ts';
 import type { EncodedPage } from '../pages.ts';

@@ -5,7 +5,7 @@
  */
 
 import type { Caller } from '../../../base/caller.ts';
-import type { DownsampledSeries } from '../../../base/downsampling.ts';
+import type { DownsampledSeries } from '../../../base/rows/downsampling.ts';
 import type { AlterTable, ReadSet, RefreshCommitted, TableEntry } from '../../../catalog/api.ts';
 import type { TileObject } from '../../../tiles/api.ts';
 import type { ResultRow } from '../../results/encoding/typed-values.ts';

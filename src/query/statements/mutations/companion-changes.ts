@@ -1,6 +1,6 @@
 /**
- * PromQL reads a table together with its companions: its markers (base/metric-names.ts), and the
- * downsampled views that outlive its samples. A statement that deletes, restores or relabels
+ * PromQL reads a table together with its companions: its markers (base/rows/metric-names.ts), and
+ * the downsampled views that outlive its samples. A statement that deletes, restores or relabels
  * samples therefore does the same to these.
  *
  *     the statement uses    markers      final bins of a view
@@ -11,10 +11,10 @@
 
 import type { Nanos } from '../../../base/brand.ts';
 import { validation } from '../../../base/errors.ts';
-import { intersectionOf, overlaps } from '../../../base/intervals.ts';
-import { markersOf } from '../../../base/metric-names.ts';
-import { floorMs, msRangeOf } from '../../../base/ms-ranges.ts';
-import { quotedName } from '../../../base/sql-quotes.ts';
+import { intersectionOf, overlaps } from '../../../base/numbers/intervals.ts';
+import { markersOf } from '../../../base/rows/metric-names.ts';
+import { quotedName } from '../../../base/text/sql-quotes.ts';
+import { floorMs, msRangeOf } from '../../../base/time/ms-ranges.ts';
 import {
   type AccountState,
   binsAround,

@@ -3,8 +3,8 @@
  * computed again, which would undo the change.
  */
 import { validation } from '../../../base/errors.ts';
-import { overlaps, without, withoutAll } from '../../../base/intervals.ts';
-import { EARLIEST_MS, floorMs, type MsRange, msRangeOf } from '../../../base/ms-ranges.ts';
+import { overlaps, without, withoutAll } from '../../../base/numbers/intervals.ts';
+import { EARLIEST_MS, floorMs, type MsRange, msRangeOf } from '../../../base/time/ms-ranges.ts';
 import type { RowBounds } from '../../../base/types.ts';
 import {
   type AccountState,

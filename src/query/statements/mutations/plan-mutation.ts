@@ -17,8 +17,8 @@
 import { assert, assertDefined } from '../../../base/assert.ts';
 import type { Nanos } from '../../../base/brand.ts';
 import { RowsLocked, type ServiceError, validation } from '../../../base/errors.ts';
-import { LOAD_COLUMN_NAME, REPLACED_COLUMN_NAME } from '../../../base/hidden-columns.ts';
-import { quotedName, quotedText } from '../../../base/sql-quotes.ts';
+import { LOAD_COLUMN_NAME, REPLACED_COLUMN_NAME } from '../../../base/rows/hidden-columns.ts';
+import { quotedName, quotedText } from '../../../base/text/sql-quotes.ts';
 import { ALL_TIMES, type RowBounds } from '../../../base/types.ts';
 import type { TableEntry, TypeChange } from '../../../catalog/api.ts';
 import {

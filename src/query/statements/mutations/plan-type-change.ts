@@ -8,7 +8,7 @@
 import { assert, assertDefined } from '../../../base/assert.ts';
 import { validation } from '../../../base/errors.ts';
 import { FORMER_NAMES_MAX } from '../../../base/limits/catalog.ts';
-import { quotedName, quotedText } from '../../../base/sql-quotes.ts';
+import { quotedName, quotedText } from '../../../base/text/sql-quotes.ts';
 import type { StoredType } from '../../../base/types.ts';
 import type { TableEntry, TableSchema, TypeChange } from '../../../catalog/api.ts';
 import { analyse, type NamedChange } from '../../analyse/api.ts';

@@ -11,8 +11,8 @@
 import { assertDefined } from '../../../base/assert.ts';
 import type { Nanos } from '../../../base/brand.ts';
 import { FastPaths } from '../../../base/fast-paths.ts';
-import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../../../base/hidden-columns.ts';
-import { renderSql } from '../../../base/sql-template.ts';
+import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../../../base/rows/hidden-columns.ts';
+import { renderSql } from '../../../base/text/sql-template.ts';
 import { ALL_TIMES, type RowBounds } from '../../../base/types.ts';
 import { retentionHorizon } from '../../../catalog/api.ts';
 import {

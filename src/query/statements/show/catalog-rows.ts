@@ -5,10 +5,10 @@
  * Rows are sorted by name, except for the columns of a table, which have the order of SELECT *.
  */
 
-import { sumOf } from '../../../base/arithmetic.ts';
 import { assertDefined, assertNever } from '../../../base/assert.ts';
-import { type LikePattern, likeMatcher } from '../../../base/like-matcher.ts';
-import { SLOT_DIMENSION } from '../../../base/names.ts';
+import { sumOf } from '../../../base/numbers/arithmetic.ts';
+import { SLOT_DIMENSION } from '../../../base/rows/names.ts';
+import { type LikePattern, likeMatcher } from '../../../base/text/like-matcher.ts';
 import {
   type AccountState,
   DEFAULT_MEASURE_NAME,

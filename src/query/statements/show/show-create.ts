@@ -6,7 +6,7 @@ import {
   MAGNETIC_RETENTION_DAYS_DEFAULT,
   MEMORY_RETENTION_HOURS_DEFAULT,
 } from '../../../base/limits/catalog.ts';
-import { quotedName, quotedText } from '../../../base/sql-quotes.ts';
+import { quotedName, quotedText } from '../../../base/text/sql-quotes.ts';
 import {
   type DatabaseEntry,
   type ShownColumn,

@@ -7,8 +7,9 @@
  *   retiled       whether re-tiling has written the object
  *   pruned        whether a query with the statement's condition skips it; NULL without one
  */
-import { sumOf } from '../../../base/arithmetic.ts';
+
 import { validation } from '../../../base/errors.ts';
+import { sumOf } from '../../../base/numbers/arithmetic.ts';
 import type { AccountState, TableEntry } from '../../../catalog/api.ts';
 import {
   canHold,

@@ -2,7 +2,7 @@
  * Opens all scans of a tree of ordered operators as tiles, and matches their partitions. Objects
  * that are not cached are decoded, and stay in memory until the end.
  */
-import { sumOf } from '../../../base/arithmetic.ts';
+import { sumOf } from '../../../base/numbers/arithmetic.ts';
 import {
   type BySeries,
   distantObjects,

@@ -1,5 +1,5 @@
 /** Exposes the rows of ordered operators as a table that SQL reads. */
-import { sumOf } from '../../../base/arithmetic.ts';
+import { sumOf } from '../../../base/numbers/arithmetic.ts';
 import type { ScanColumn, ScanCursor, ScanSource } from '../../../engine/api.ts';
 import { columnTypeOf, type SeriesRows } from '../../../operators/api.ts';
 import type { Batch } from '../../kernel/ordered/batch.ts';

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { GroupTable } from '../../../base/group-table.ts';
+import { GroupTable } from '../../../base/collections/group-table.ts';
 import { BINNED_INTS, BinSlots } from './bin-slots.ts';
 
 test('bins in any order get the same slots as in a hash table', () => {

@@ -7,8 +7,8 @@
  *     the bin in the slot after the previous one   is found there: series mostly have the same bins
  *     any other bin                                is looked up in a hash table, built on demand
  */
-import { GroupTable } from '../../../base/group-table.ts';
-import { compareInt64 } from '../../../base/int64.ts';
+import { GroupTable } from '../../../base/collections/group-table.ts';
+import { compareInt64 } from '../../../base/numbers/int64.ts';
 import { extendedInts, newInts } from '../small-arrays.ts';
 
 /** A key consists of the number of a group of series, and the halves of a bin's start. */

@@ -3,7 +3,7 @@
  * translated once, and a row then costs one lookup, in one array. With many groups, the number of
  * such arrays decides the speed, because they compete for the processor's caches.
  */
-import { grownInts } from '../../../base/group-table.ts';
+import { grownInts } from '../../../base/collections/group-table.ts';
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import type { Operand, Share } from '../../../operators/api.ts';
 import { ColumnView } from '../rows/column-view.ts';

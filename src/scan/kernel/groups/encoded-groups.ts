@@ -1,7 +1,7 @@
 /** Encodes partial groups for another thread or process. */
 
 import { deserialize, serialize } from 'node:v8';
-import { movable } from '../../../host/thread-messages.ts';
+import { movable } from '../../../host/threads/thread-messages.ts';
 import type { PartialGroups } from './partial-groups.ts';
 
 /**

@@ -1,5 +1,5 @@
 /** Assigns numbers to the distinct values of a grouping key, and turns them back into results. */
-import { GroupTable } from '../../../base/group-table.ts';
+import { GroupTable } from '../../../base/collections/group-table.ts';
 import type { ColumnType } from '../../../engine/api.ts';
 import type { ResultColumn } from '../results/results.ts';
 import { newInts } from '../small-arrays.ts';

@@ -7,7 +7,7 @@
  */
 
 import { assert, assertDefined } from '../../../base/assert.ts';
-import { GroupTable, grownInts } from '../../../base/group-table.ts';
+import { GroupTable, grownInts } from '../../../base/collections/group-table.ts';
 import { type ScanDictionary, scanDictionary } from '../../../engine/api.ts';
 import { type Edge, type KernelKey, keyType, type ScanKernel } from '../../../operators/api.ts';
 import type { ResultColumn } from '../results/results.ts';

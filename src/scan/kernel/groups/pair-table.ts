@@ -2,7 +2,7 @@
  * Assigns dense numbers to pairs of integers, in order of first appearance. Unlike a GroupTable, it
  * keeps the pairs in its buckets, so a lookup touches one cache line, and it takes whole vectors.
  */
-import { grownInts } from '../../../base/group-table.ts';
+import { grownInts } from '../../../base/collections/group-table.ts';
 import type { RowRange } from '../rows/column-view.ts';
 
 /** A bucket has a pair, and one more than its number. That is 0 in an empty bucket. */

@@ -6,8 +6,9 @@
  *   states   intermediate aggregate states, such as sums and counts instead of means
  *   values   the value of each aggregate that is a column of the first or last row
  */
-import { sumOf } from '../../../base/arithmetic.ts';
+
 import { assert, assertDefined } from '../../../base/assert.ts';
+import { sumOf } from '../../../base/numbers/arithmetic.ts';
 import type { ColumnType, ListType } from '../../../engine/api.ts';
 import { type Edge, edgeOf, keyType, type ScanKernel } from '../../../operators/api.ts';
 import { FilledColumn } from '../results/filled-column.ts';

@@ -8,9 +8,9 @@
  * they are kept in one array of integers instead of objects.
  */
 
-import { sumOf } from '../../../base/arithmetic.ts';
 import { assertDefined } from '../../../base/assert.ts';
-import { GroupTable } from '../../../base/group-table.ts';
+import { GroupTable } from '../../../base/collections/group-table.ts';
+import { sumOf } from '../../../base/numbers/arithmetic.ts';
 import { TextNumbers } from '../../../memory/api.ts';
 import type { KernelColumn, ScanKernel } from '../../../operators/api.ts';
 import type { OpenTile } from '../rows/open-tile.ts';

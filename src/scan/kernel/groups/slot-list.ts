@@ -1,5 +1,5 @@
 /** Assigns slots like a GroupTable, for a caller that requests each key only once. */
-import { grownInts } from '../../../base/group-table.ts';
+import { grownInts } from '../../../base/collections/group-table.ts';
 
 export class SlotList {
   count = 0;

@@ -6,9 +6,9 @@
  *     host a, 03:00: 360 rows, sum(cpu) 39.0  ──►  group (a, bin of 03:00): count 360, sum 39.0
  */
 
-import { floorTo } from '../../../base/arithmetic.ts';
 import { assert, assertDefined } from '../../../base/assert.ts';
 import { noOtherFields } from '../../../base/fast-paths.ts';
+import { floorTo } from '../../../base/numbers/arithmetic.ts';
 import {
   ALL_TIMES_NANOS,
   type MeasureStatistics,

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { floorTo } from '../../../base/arithmetic.ts';
-import { toBigInt } from '../../../base/int64.ts';
+import { floorTo } from '../../../base/numbers/arithmetic.ts';
+import { toBigInt } from '../../../base/numbers/int64.ts';
 import type { ChunkTimes } from '../../../memory/api.ts';
 import { BIN_NANOS_MAX, BIN_NANOS_MIN } from '../../../operators/api.ts';
 import { IN_PLACE, type SliceRows } from '../rows/open-tile.ts';

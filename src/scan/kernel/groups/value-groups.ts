@@ -11,7 +11,7 @@
  * If the runs are too short, every row is looked up and gets its own slot. For aggregates that take
  * only runs, the rows are then sorted into longer ones.
  */
-import { type GroupTable, grownInts } from '../../../base/group-table.ts';
+import { type GroupTable, grownInts } from '../../../base/collections/group-table.ts';
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import { columnTypeOf, type KernelKey } from '../../../operators/api.ts';
 import type { ResultColumn } from '../results/results.ts';

@@ -2,7 +2,7 @@
  * Loops over a whole batch that need integers of 64 bits (batch-loops.wat). Even with the copies to
  * and from WebAssembly memory, they are several times as fast as JavaScript on the halves.
  */
-import { instantiate, type WasmExports } from '../../../base/webassembly.ts';
+import { instantiate, type WasmExports } from '../../../base/bytes/webassembly.ts';
 import { WASM } from './batch-loops.generated.ts';
 
 interface Loops extends WasmExports {

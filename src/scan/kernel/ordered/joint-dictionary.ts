@@ -2,7 +2,7 @@
  * Presents the dictionaries of several tiles as one, without copying a string. Each has a range of
  * the codes, so equal strings may have different ones.
  */
-import type { Utf8Span } from '../../../base/utf8-span.ts';
+import type { Utf8Span } from '../../../base/bytes/utf8-span.ts';
 import type { ColumnDictionary, OpenTile } from '../rows/open-tile.ts';
 
 export class JointDictionary implements ColumnDictionary {

@@ -8,7 +8,7 @@
  * is sorted once, however many rows have it. The rows are then sorted by a single numeric key.
  */
 import { assert } from '../../../base/assert.ts';
-import { compareInt64 } from '../../../base/int64.ts';
+import { compareInt64 } from '../../../base/numbers/int64.ts';
 import type { VectorView } from '../../../engine/api.ts';
 import { newInts } from '../small-arrays.ts';
 

@@ -3,9 +3,9 @@
  * decoding the string. UTF-8 is self-synchronising, so a match of bytes is a match of characters.
  */
 import { assertNever } from '../../../base/assert.ts';
+import { hash32Range } from '../../../base/bytes/hash.ts';
+import type { Utf8Span } from '../../../base/bytes/utf8-span.ts';
 import { noOtherFields } from '../../../base/fast-paths.ts';
-import { hash32Range } from '../../../base/hash.ts';
-import type { Utf8Span } from '../../../base/utf8-span.ts';
 import type { KernelComparison, TextCondition } from '../../../operators/api.ts';
 
 export interface ByteMatcher {

@@ -9,8 +9,8 @@
  */
 
 import { LRUCache } from 'lru-cache';
-import { GroupTable, grownInts } from '../../../base/group-table.ts';
-import { CacheCounts } from '../../../host/cache-counts.ts';
+import { GroupTable, grownInts } from '../../../base/collections/group-table.ts';
+import { CacheCounts } from '../../../host/metrics/cache-counts.ts';
 import type { KernelComparison } from '../../../operators/api.ts';
 import {
   BLOCK_ROWS,

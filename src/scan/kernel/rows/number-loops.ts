@@ -1,5 +1,5 @@
 /** Computes with long vectors of numbers in WebAssembly (number-loops.wat), as select-loops.ts does. */
-import { instantiate, type WasmExports } from '../../../base/webassembly.ts';
+import { instantiate, type WasmExports } from '../../../base/bytes/webassembly.ts';
 import type { Arithmetic } from '../../../operators/api.ts';
 import type { BoundValues, RowRange } from './column-view.ts';
 import { WASM } from './number-loops.generated.ts';

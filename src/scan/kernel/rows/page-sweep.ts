@@ -3,7 +3,7 @@
  * substring rules most of them out, and the others are decoded together if they are ASCII.
  */
 import { isAscii } from 'node:buffer';
-import { instantiate, type WasmExports } from '../../../base/webassembly.ts';
+import { instantiate, type WasmExports } from '../../../base/bytes/webassembly.ts';
 import type { TextCondition } from '../../../operators/api.ts';
 import type { ByteMatcher } from './byte-matcher.ts';
 import type { RowRange } from './column-view.ts';

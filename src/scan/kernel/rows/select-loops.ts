@@ -3,8 +3,8 @@
  * That more than pays for copying a vector in and its selection out.
  */
 
+import { instantiate, type WasmExports } from '../../../base/bytes/webassembly.ts';
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
-import { instantiate, type WasmExports } from '../../../base/webassembly.ts';
 import { IN_PLACE, type VectorRows } from './open-tile.ts';
 import { WASM } from './select-loops.generated.ts';
 import type { Vector } from './vector.ts';

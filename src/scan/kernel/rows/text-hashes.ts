@@ -3,7 +3,7 @@
  * processes, so that distinct strings can be counted like distinct integers.
  */
 
-import { hash32Range } from '../../../base/hash.ts';
+import { hash32Range } from '../../../base/bytes/hash.ts';
 import type { Operand } from '../../../operators/api.ts';
 import { ByDictionary } from './by-dictionary.ts';
 import { ColumnView, type ComputedValues, RowCells } from './column-view.ts';

@@ -10,8 +10,8 @@
  * (text-lookups.ts), or can be found by the hashes of a cached column.
  */
 
-import { likeMatcher } from '../../../base/like-matcher.ts';
 import { expressionAtStart, translateJavaRegexp } from '../../../base/text/java-regexp.ts';
+import { likeMatcher } from '../../../base/text/like-matcher.ts';
 import { type Equality, equalityOf, type TextCondition } from '../../../operators/api.ts';
 import type { TextOrdinals } from '../texts/text-ordinals.ts';
 import { ByDictionary } from './by-dictionary.ts';

@@ -1,6 +1,6 @@
 /** Narrows vectors to ranges of time. */
 
-import { larger, smaller } from '../../../base/arithmetic.ts';
+import { larger, smaller } from '../../../base/numbers/arithmetic.ts';
 import type { TimeRange } from '../../../operators/api.ts';
 import { type Passing, SliceRows, type VectorRows } from './open-tile.ts';
 import type { RowTest } from './row-test.ts';

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { floorTo } from '../../../base/arithmetic.ts';
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
+import { floorTo } from '../../../base/numbers/arithmetic.ts';
 import { VectorRows } from './open-tile.ts';
 import { vectorLoops } from './vector-loops.ts';
 

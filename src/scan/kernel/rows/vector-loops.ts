@@ -3,8 +3,9 @@
  * (vector-loops.wat). Their input is copied to WebAssembly memory, which all kernels of a thread
  * share, so a result is valid only until the next vector is read.
  */
+
+import { instantiate, type WasmExports } from '../../../base/bytes/webassembly.ts';
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
-import { instantiate, type WasmExports } from '../../../base/webassembly.ts';
 import { IN_PLACE, type VectorRows } from './open-tile.ts';
 import { WASM } from './vector-loops.generated.ts';
 

@@ -5,8 +5,8 @@
  *     slot 0  ordinals 1, 2, 1, 33  ─►  word (0, 0): 110   word (0, 1): 10  ─►  3
  */
 
-import { sumOf } from '../../../base/arithmetic.ts';
-import { grownInts } from '../../../base/group-table.ts';
+import { grownInts } from '../../../base/collections/group-table.ts';
+import { sumOf } from '../../../base/numbers/arithmetic.ts';
 import type { KernelColumn } from '../../../operators/api.ts';
 import { NULL_NUMBER } from '../groups/key-values.ts';
 import { PairTable } from '../groups/pair-table.ts';

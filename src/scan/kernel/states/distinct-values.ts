@@ -10,7 +10,7 @@
  * threads and processes. The standard error is at most 2.2 %.
  */
 
-import { GroupTable, grownInts } from '../../../base/group-table.ts';
+import { GroupTable, grownInts } from '../../../base/collections/group-table.ts';
 import { normalizeDouble } from '../groups/key-values.ts';
 import { countColumn } from '../results/results.ts';
 import type { ColumnView, RowRange } from '../rows/column-view.ts';

@@ -4,7 +4,7 @@
  * arrival if the kernel names one. Otherwise the first that is found stays.
  */
 
-import { grownInts } from '../../../base/group-table.ts';
+import { grownInts } from '../../../base/collections/group-table.ts';
 import { ChunkTimes } from '../../../memory/api.ts';
 import type { Edge, KernelColumn } from '../../../operators/api.ts';
 import { SliceRows, type VectorRows, type VectorSource } from '../rows/open-tile.ts';

@@ -4,7 +4,7 @@
  * never sent to another thread, so it serves only kernels that read all their rows in one.
  */
 import { assert } from '../../../base/assert.ts';
-import { grownInts } from '../../../base/group-table.ts';
+import { grownInts } from '../../../base/collections/group-table.ts';
 import type { ResultColumn } from '../results/results.ts';
 import type { ColumnView } from '../rows/column-view.ts';
 import { NO_DOUBLES, NO_INTS } from '../rows/vector.ts';

@@ -10,7 +10,7 @@
  */
 
 import { assertDefined } from '../../../base/assert.ts';
-import { grownInts } from '../../../base/group-table.ts';
+import { grownInts } from '../../../base/collections/group-table.ts';
 import { ChunkTimes } from '../../../memory/api.ts';
 import type { ResultColumn } from '../results/results.ts';
 import type { ColumnView } from '../rows/column-view.ts';

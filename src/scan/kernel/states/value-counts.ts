@@ -12,7 +12,7 @@
  * were divided among threads and processes.
  */
 
-import { grownInts } from '../../../base/group-table.ts';
+import { grownInts } from '../../../base/collections/group-table.ts';
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import { VALUES_EXACT_MAX } from '../../../operators/api.ts';
 import { grownDoubles } from './accumulator.ts';

@@ -9,10 +9,10 @@
  */
 
 import { LRUCache } from 'lru-cache';
-import { sumOf } from '../../../base/arithmetic.ts';
-import { grownInts } from '../../../base/group-table.ts';
+import { grownInts } from '../../../base/collections/group-table.ts';
+import { sumOf } from '../../../base/numbers/arithmetic.ts';
 import type { ScanDictionary } from '../../../engine/api.ts';
-import { CacheCounts } from '../../../host/cache-counts.ts';
+import { CacheCounts } from '../../../host/metrics/cache-counts.ts';
 import type { SourceDictionary } from '../rows/open-tile.ts';
 import { TextTable } from './text-table.ts';
 

@@ -2,7 +2,7 @@
  * Translates the codes of a string column, which differ between tiles and row groups, into ordinals
  * that hold for the whole scan. A code is translated when a row first has it.
  */
-import { sumOf } from '../../../base/arithmetic.ts';
+import { sumOf } from '../../../base/numbers/arithmetic.ts';
 import type { Operand, TextFunction } from '../../../operators/api.ts';
 import type { ColumnDictionary, VectorSource } from '../rows/open-tile.ts';
 import { type DerivedTexts, SharedDerivedTexts } from '../rows/text-functions.ts';

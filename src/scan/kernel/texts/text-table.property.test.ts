@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { hash32 } from '../../../base/hash.ts';
+import { hash32 } from '../../../base/bytes/hash.ts';
 import { TextTable } from './text-table.ts';
 
 const TEXT = fc.oneof(

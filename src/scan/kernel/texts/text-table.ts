@@ -3,9 +3,9 @@
  * UTF-8, so a string is decoded only if it is part of a result. Ordinal 0 stands for NULL.
  */
 
-import { grownInts } from '../../../base/group-table.ts';
-import { hash32Range } from '../../../base/hash.ts';
-import type { Utf8Span } from '../../../base/utf8-span.ts';
+import { hash32Range } from '../../../base/bytes/hash.ts';
+import type { Utf8Span } from '../../../base/bytes/utf8-span.ts';
+import { grownInts } from '../../../base/collections/group-table.ts';
 import type { ScanDictionary } from '../../../engine/api.ts';
 
 /** The first strings stay decoded, up to this offset. They include the frequent ones. */

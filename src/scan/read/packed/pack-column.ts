@@ -1,7 +1,7 @@
 /** Reads one column of an object in a query worker, and packs it for the column cache. */
 
 import type { DecodedChunk } from '../../../codecs/parquet/api.ts';
-import { movable } from '../../../host/thread-messages.ts';
+import { movable } from '../../../host/threads/thread-messages.ts';
 import { type ColumnContent, ObjectReader, objectColumn } from '../../../magnetic/api.ts';
 import type { CellKind, PackedColumn } from '../../../operators/api.ts';
 import { TextTable } from '../../kernel/texts/text-table.ts';

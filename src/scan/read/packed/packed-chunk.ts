@@ -3,8 +3,8 @@
  * that stays in the processor's cache. Plain values without NULLs are read in place.
  */
 
+import { instantiate, type WasmExports } from '../../../base/bytes/webassembly.ts';
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
-import { instantiate, type WasmExports } from '../../../base/webassembly.ts';
 import { byteOf, type Slabs, slabOf } from '../../../memory/api.ts';
 import type { CellKind } from '../../../operators/api.ts';
 import type {

@@ -1,6 +1,6 @@
 /** Writes and reads the dictionary of a cached column (packed-format.ts). */
-import { hash32, hash32Range } from '../../../base/hash.ts';
-import type { Utf8Span } from '../../../base/utf8-span.ts';
+import { hash32, hash32Range } from '../../../base/bytes/hash.ts';
+import type { Utf8Span } from '../../../base/bytes/utf8-span.ts';
 import { byteOf, type Slabs, slabOf } from '../../../memory/api.ts';
 import type { ColumnInCache } from '../../../operators/api.ts';
 import type { ColumnDictionary } from '../../kernel/rows/open-tile.ts';

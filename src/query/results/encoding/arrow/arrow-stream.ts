@@ -8,7 +8,7 @@
  * message is therefore sent with the message before it, so that an interrupted stream stops inside
  * a message, even if the server is killed.
  */
-import { movable } from '../../../../host/thread-messages.ts';
+import { movable } from '../../../../host/threads/thread-messages.ts';
 import type { ResultColumn } from '../../../analyse/types.ts';
 import { wholePageBytes } from '../../page-buffer.ts';
 import { columnarEncoder, type ResultFraming, rowsThatFit } from '../columnar-encoder.ts';

@@ -1,0 +1,71 @@
+/**
+ * What a cell has recorded about the move of an account. It takes precedence over the cells file.
+ *
+ *     old cell   leaving ─► paused ─► fenced ───────────────► left ─► removed
+ *     new cell   receiving ─────────────────► installing ───────────► serving
+ *
+ * The step to `left` commits the move. Before it, a higher epoch begins another attempt, or
+ * abandons the move: the old cell is `serving` again, and the new one has been `left`.
+ */
+import type { TableId } from '../../base/brand.ts';
+import { ServiceError } from '../../base/errors.ts';
+import type { AccountKey, TableEntry } from '../tables/entries.ts';
+
+export type Phase =
+  | 'serving'
+  | 'leaving'
+  | 'paused'
+  | 'fenced'
+  | 'left'
+  | 'removed'
+  | 'receiving'
+  | 'installing';
+
+export interface Placement {
+  readonly phase: Phase;
+  /** The other cell of the move. */
+  readonly cell: string;
+  /** Ascends with every attempt, so that the steps of an earlier one are refused. */
+  readonly epoch: number;
+  /** When a pause ends by itself, or when a copy that has been left is removed. */
+  readonly untilMs?: number | undefined;
+  /** The ids that this cell has reserved for the tables of the other one. */
+  readonly tables?: readonly (readonly [theirs: TableId, ours: TableId])[] | undefined;
+  /** The part of the account's definition that has been received so far. */
+  readonly text?: string | undefined;
+}
+
+interface Placed {
+  readonly placements: ReadonlyMap<AccountKey, Placement>;
+}
+
+/** Whether the account may be read and changed here. */
+export function isOpenPhase(phase: Phase = 'serving'): boolean {
+  return phase === 'serving' || phase === 'leaving' || phase === 'paused';
+}
+
+export function isArriving(phase: Phase | undefined): boolean {
+  return phase === 'receiving' || phase === 'installing';
+}
+
+export function isFenced({ placements }: Placed, account: AccountKey): boolean {
+  return !isOpenPhase(placements.get(account)?.phase);
+}
+
+/** Whether background work must leave the table as it is, because it is incomplete or outdated. */
+export function isDormant({ placements }: Placed, table: TableEntry): boolean {
+  const phase = placements.get(table.account)?.phase;
+  return table.isRestoring === true || phase === 'installing' || phase === 'left';
+}
+
+/** Their objects arrive before any tile has them, so they must not count as orphans. */
+export function arrivingTables({ placements }: Placed): readonly TableId[] {
+  return [...placements.values()].flatMap(({ phase, tables = [] }) =>
+    isArriving(phase) ? tables.map(([, ours]) => ours) : [],
+  );
+}
+
+export function accountIsMoving(): ServiceError {
+  const message = 'The account is moving or has moved to another cell. Retry the request.';
+  return new ServiceError('ThrottlingException', message);
+}

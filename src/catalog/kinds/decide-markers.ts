@@ -1,0 +1,81 @@
+/** Derives the record by which a marker table follows any change of its owner, or of a view of that. */
+import { markersOf } from '../../base/rows/metric-names.ts';
+import { type AccountState, findTable } from '../catalog-state.ts';
+import type { Decision } from '../decision.ts';
+import type { AccountRecord } from '../log/records.ts';
+import { decideAlterTable } from '../tables/decide-alter-table.ts';
+import {
+  decideDeleteTable,
+  decideUndeleteTable,
+  decideUpdateTable,
+} from '../tables/decide-table.ts';
+import type { TableEntry } from '../tables/entries.ts';
+import { markerSettings } from './marker-tables.ts';
+
+interface Change {
+  readonly record: AccountRecord;
+  readonly before: AccountState;
+  /** Returns a state to which the record has been applied. */
+  readonly after: () => AccountState;
+  readonly atMs: number;
+}
+
+/** Returns undefined if there is no marker table, or if it lacks what has changed. */
+export function decideMarkers(change: Change): AccountRecord | undefined {
+  const decision = following(change);
+  return decision instanceof Error ? undefined : decision;
+}
+
+function following(change: Change): Decision {
+  const { record, before, after, atMs } = change;
+  switch (record.kind) {
+    case 'view-created':
+    case 'table-updated':
+      return newSettings(after().tables.get(record.id), change);
+    case 'table-altered': {
+      const name = markerName(before.tables.get(record.id)!);
+      const own = record.change;
+      if (own.kind === 'rename-column' || own.kind === 'drop-column')
+        return decideAlterTable(after(), { ...name, change: own }, atMs);
+      const renamed = own.kind === 'rename' ? after().tables.get(record.id) : undefined;
+      return (
+        renamed &&
+        decideAlterTable(
+          after(),
+          { ...name, change: { kind: 'rename', to: markerName(renamed) } },
+          atMs,
+        )
+      );
+    }
+    case 'table-restored':
+      return decideUndeleteTable(after(), markerName(before.tables.get(record.id)!));
+    case 'table-dropped':
+    case 'table-deleted': {
+      const table = before.tables.get(record.id)!;
+      if (table.view !== undefined) return newSettings(table, change);
+      const state = after();
+      // The markers of this name may be those of a newer table.
+      if (table.droppedMs !== undefined || findTable(state, nameOf(table))) return undefined;
+      const keptMs = record.kind === 'table-dropped' ? record.atMs : undefined;
+      return decideDeleteTable(state, markerName(table), keptMs);
+    }
+    default:
+      return undefined;
+  }
+}
+
+function newSettings(changed: TableEntry | undefined, { after, atMs }: Change): Decision {
+  const state = after();
+  const view = changed?.materialization;
+  const owner = view?.isDownsampled ? state.tables.get(view.source) : changed;
+  if (owner === undefined || findTable(state, nameOf(owner))?.id !== owner.id) return undefined;
+  return decideUpdateTable(state, { ...markerName(owner), ...markerSettings(state, owner) }, atMs);
+}
+
+function nameOf({ database, name }: TableEntry) {
+  return { database, table: name };
+}
+
+function markerName(owner: TableEntry) {
+  return markersOf(nameOf(owner));
+}

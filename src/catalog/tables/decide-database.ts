@@ -1,0 +1,109 @@
+/**
+ * Validates database requests against the state and builds their records. These pure functions are
+ * called again on the newer state if another process appends to the metadata log first.
+ */
+import { ServiceError, validation } from '../../base/errors.ts';
+import { DATABASES_MAX } from '../../base/limits/catalog.ts';
+import { tableNameError } from '../../base/rows/names.ts';
+import type { CreateDatabase } from '../catalog.ts';
+import type { AccountState } from '../catalog-state.ts';
+import type { Decision } from '../decision.ts';
+import type { CatalogRecord } from '../log/records.ts';
+import { missingDatabase } from '../missing.ts';
+import { isMaterialized } from '../views/materialized-views.ts';
+import type { Retention } from './entries.ts';
+import { checkTags } from './tags.ts';
+
+export function checkName(what: 'database' | 'table', name: string): ServiceError | undefined {
+  const error = tableNameError(what, name);
+  return error === undefined ? undefined : validation(error);
+}
+
+export function decideCreateDatabase(
+  state: AccountState,
+  request: CreateDatabase,
+  generated: { readonly kmsKeyArn: string; readonly atMs: number },
+): Decision {
+  const { name, tags = [], retention } = request;
+  const error = checkName('database', name) ?? checkTags(new Map(), tags);
+  if (error !== undefined) return error;
+  const taken = conflictOrQuotaError(state, name);
+  if (taken !== undefined) return taken;
+  const id = state.next.database;
+  const settings = { name, tags, ...generated, ...(retention && { retention }) };
+  return { v: 1, kind: 'database-created', id, isSeparate: true, ...settings };
+}
+
+/** Returns an error if the name is taken or the account's database quota is reached. */
+function conflictOrQuotaError({ databases }: AccountState, name: string): ServiceError | undefined {
+  if (databases.has(name)) {
+    const message = `A database with the name ${name} already exists.`;
+    return new ServiceError('ConflictException', message);
+  }
+  if (databases.size < DATABASES_MAX) return undefined;
+  return new ServiceError(
+    'ServiceQuotaExceededException',
+    `The account has ${databases.size} databases, the most it can have.`,
+  );
+}
+
+export function decideUpdateDatabase(
+  state: AccountState,
+  name: string,
+  generated: { readonly kmsKeyArn: string; readonly atMs: number },
+): Decision {
+  const database = state.databases.get(name);
+  if (database === undefined) return missingDatabase(name);
+  if (database.kmsKeyArn === generated.kmsKeyArn) return undefined;
+  return { v: 1, kind: 'database-updated', id: database.id, ...generated };
+}
+
+export function decideDefaultRetention(
+  state: AccountState,
+  name: string,
+  retention: Retention | undefined,
+  atMs: number,
+): Decision {
+  const database = state.databases.get(name);
+  if (database === undefined) return missingDatabase(name);
+  if (JSON.stringify(database.retention) === JSON.stringify(retention)) return undefined;
+  const { id, kmsKeyArn } = database;
+  return { v: 1, kind: 'database-updated', id, kmsKeyArn, retention: retention ?? null, atMs };
+}
+
+export function decideDeleteDatabase(state: AccountState, name: string): Decision {
+  const database = state.databases.get(name);
+  if (database === undefined) return missingDatabase(name);
+  return database.tables.size > 0
+    ? validation(`The database ${name} contains tables and cannot be deleted.`)
+    : { v: 1, kind: 'database-deleted', id: database.id };
+}
+
+export function decideGiveDatabase(
+  source: AccountState,
+  target: AccountState,
+  name: string,
+): Decision<CatalogRecord> {
+  const database = source.databases.get(name);
+  if (database === undefined) return missingDatabase(name);
+  if (source.account === target.account) return undefined;
+  const { id } = database;
+  const given = { id, from: source.account, to: target.account };
+  const error = conflictOrQuotaError(target, name) ?? crossingViewError(source, name);
+  return error ?? { v: 1, kind: 'database-given', ...given };
+}
+
+/** A materialized view and its source must belong to the same account. */
+function crossingViewError({ tables, account }: AccountState, database: string) {
+  const crossing = [...tables.values()].filter((view) => {
+    if (!isMaterialized(view) || view.account !== account || view.droppedMs !== undefined)
+      return false;
+    const source = tables.get(view.materialization.source);
+    return source !== undefined && (source.database === database) !== (view.database === database);
+  });
+  if (crossing.length === 0) return undefined;
+  const names = crossing.map((view) => `${view.database}.${view.name}`).join(', ');
+  return validation(
+    `These materialized views connect ${database} with another database: ${names}.`,
+  );
+}

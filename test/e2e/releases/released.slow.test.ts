@@ -1,0 +1,131 @@
+/**
+ * Tests backward compatibility with released versions. For each directory in `test/released`, the
+ * built server opens the data that the version left and returns the same results, and every command
+ * and flag of that version still exists.
+ *
+ *   data.tar.gz    a data directory, as that version left it
+ *   answers.json   queries with their columns and rows, and calls with their expected responses
+ *   flags.txt      one line each: `command: subcommand or flag`
+ */
+import { execFile } from 'node:child_process';
+import { readdirSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import type { Command } from 'commander';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { createProgram } from '../../../src/cli/program.ts';
+import {
+  makeDataDir,
+  runCommand,
+  startTessera,
+  type Tessera,
+} from '../../support/servers/tessera.ts';
+
+const RELEASED = join(import.meta.dirname, '..', '..', 'released');
+const versions = readdirSync(RELEASED).filter((name) => name !== 'backups');
+
+interface Answers {
+  readonly queries: readonly {
+    readonly sql: string;
+    readonly info: unknown;
+    readonly rows: unknown;
+  }[];
+  readonly calls: readonly {
+    readonly target: string;
+    readonly body: object;
+    readonly answer: object;
+  }[];
+}
+
+interface Page {
+  readonly ColumnInfo?: unknown;
+  readonly Rows?: readonly unknown[];
+  readonly NextToken?: string;
+}
+
+test('there is a released version', () => {
+  expect(versions.length).toBeGreaterThan(0);
+});
+
+describe.each(versions)('version %s', (version) => {
+  let server: Tessera;
+  let answers: Answers;
+
+  beforeAll(async () => {
+    const dataDir = await makeDataDir();
+    const archive = join(RELEASED, version, 'data.tar.gz');
+    await promisify(execFile)('tar', ['-xzf', archive, '-C', dataDir]);
+    answers = JSON.parse(await readFile(join(RELEASED, version, 'answers.json'), 'utf8'));
+    server = await startTessera({ dataDir, args: ['--auth', 'none'] });
+  });
+
+  afterAll(async () => {
+    await server?.dispose();
+  });
+
+  async function call(target: string, body: object): Promise<object> {
+    const response = await fetch(server.url, {
+      method: 'POST',
+      headers: {
+        'content-type': 'application/x-amz-json-1.0',
+        'x-amz-target': `Timestream_20181101.${target}`,
+      },
+      body: JSON.stringify(body),
+    });
+    return (await response.json()) as object;
+  }
+
+  async function ask(sql: string): Promise<{ readonly info: unknown; readonly rows: unknown }> {
+    const rows: unknown[] = [];
+    let page: Page = {};
+    do {
+      const { NextToken } = page;
+      page = await call('Query', { QueryString: sql, ...(NextToken && { NextToken }) });
+      if (page.Rows === undefined) throw new Error(`${sql}: ${JSON.stringify(page)}`);
+      rows.push(...page.Rows);
+    } while (page.NextToken !== undefined);
+    return { info: page.ColumnInfo, rows };
+  }
+
+  test('returns the same result as that version for every query on its data', async () => {
+    expect(answers.queries.length).toBeGreaterThan(0);
+    for (const { sql, info, rows } of answers.queries) {
+      expect.soft(await ask(sql), sql).toEqual({ info, rows });
+    }
+  });
+
+  test('returns what that version returned for every other call', async () => {
+    for (const { target, body, answer } of answers.calls) {
+      expect.soft(await call(target, body), target).toMatchObject(answer);
+    }
+  });
+
+  if (version === 'key-twice')
+    test('names a table that holds a key twice', async () => {
+      const { stdout } = await runCommand(['doctor', '--data', server.dataDir]);
+      expect(stdout).toContain('A primary key can occur twice in k7.readings');
+    });
+
+  test('has every command and flag of that version', async () => {
+    const lines = (await readFile(join(RELEASED, version, 'flags.txt'), 'utf8')).trim().split('\n');
+    const missing = lines.filter((line) => {
+      const [command = '', name = ''] = line.split(/: ?/);
+      return !new RegExp(`(^|[\\s,])${name}([\\s,]|$)`, 'm').test(helpOf(command));
+    });
+    expect(missing).toEqual([]);
+  });
+});
+
+/** Each of thousands of flags asks for the help of its command. */
+const helps = new Map<string, string>();
+
+function helpOf(words: string): string {
+  if (!helps.has(words)) {
+    let command: Command | undefined = createProgram();
+    for (const word of words.split(' ').filter((each) => each !== ''))
+      command = command?.commands.find((each) => each.name() === word);
+    helps.set(words, command?.helpInformation() ?? '');
+  }
+  return helps.get(words)!;
+}

@@ -1,0 +1,13 @@
+/** A query stub for tests of write-only endpoints, which never call it. */
+import type { QueryService } from '../../../src/query/execute/api.ts';
+
+const unexpected = (): never => {
+  throw new Error('writing asks no queries');
+};
+
+export const NO_QUERIES: QueryService = {
+  query: unexpected,
+  cancel: unexpected,
+  prepare: unexpected,
+  stop: () => {},
+};
