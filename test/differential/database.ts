@@ -16,7 +16,7 @@ import type { Logger } from '../../src/host/logger.ts';
 import { createRegistry } from '../../src/host/metrics/metrics.ts';
 import { systemRandom } from '../../src/host/random.ts';
 import { systemTimers } from '../../src/host/timers.ts';
-import { refreshView, type ViewRefreshDeps } from '../../src/jobs/schedules/view-refresh.ts';
+import { refreshView, type ViewRefreshDeps } from '../../src/views/view-refresh.ts';
 import { type MagneticStore, magneticMetrics, RejectedReports } from '../../src/magnetic/api.ts';
 import {
   inlineManifest,

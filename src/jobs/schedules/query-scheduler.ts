@@ -39,7 +39,7 @@ import {
   runScheduledQuery,
   type ScheduledRunDeps,
 } from './scheduled-run.ts';
-import { StaleViews, type StaleViewsOptions } from './stale-views.ts';
+import { StaleViews, type StaleViewsOptions } from '../../views/stale-views.ts';
 
 /** Delay before retrying a run that could not be executed or recorded. */
 const RETRY_MS = 30_000;

@@ -31,7 +31,7 @@ import {
   valuesOf,
 } from '../../query/execute/api.ts';
 import { bindParameter, withDefaultOrder } from '../../query/parse/api.ts';
-import type { WriteAtomically } from '../statements/atomic-write.ts';
+import type { WriteAtomically } from '../../transactions/atomic-write.ts';
 import { addRecord, type TypedRecord } from '../typed-records.ts';
 import { putReport, type RunError } from './run-report.ts';
 import { InvalidRowError, TargetRecords } from './target-records.ts';

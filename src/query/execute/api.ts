@@ -22,36 +22,36 @@ export type {
   RowsChange,
   ViewObjects,
   ViewReplacement,
-} from '../statements/mutations/change-rows.ts';
+} from '../../mutations/change-rows.ts';
 export {
   keyCollision,
   type MutationStep,
   measureInUse,
   type Precondition,
   sharedKeyQuery,
-} from '../statements/mutations/plan-mutation.ts';
-export type { FileOfRows, SelectedRows } from '../statements/mutations/selected-rows.ts';
-export type { BackupReport, MemberReport } from '../statements/show/present-rows.ts';
+} from '../../mutations/plan/plan-mutation.ts';
+export type { FileOfRows, SelectedRows } from '../../mutations/plan/selected-rows.ts';
+export type { BackupReport, MemberReport } from '../../statements/show/present-rows.ts';
 export type {
   InsertRequest,
   InsertResult,
   StatementSender,
   TableStatements,
-} from '../statements/table-statements.ts';
-export { writePart } from '../statements/unload-parts.ts';
-export type { PrepareOptions } from '../statements/validate-statement.ts';
-export { type ValidatedStatement, validateStatement } from '../statements/validate-statement.ts';
+} from '../../statements/table-statements.ts';
+export { writePart } from './service/unload-parts.ts';
+export type { PrepareOptions } from '../../statements/validate-statement.ts';
+export { type ValidatedStatement, validateStatement } from '../../statements/validate-statement.ts';
 export { workerPoolMetrics } from './run/metrics.ts';
 export { WorkerPool, type WorkerPoolOptions } from './run/worker-pool.ts';
 export { type QueryMetrics, queryMetrics } from './service/metrics.ts';
 export { metricsResponse } from './service/metrics-response.ts';
-export type { QueryInsights } from './service/query-insights.ts';
+export type { QueryInsights } from '../../statements/service/query-insights.ts';
 export type { QueryResult } from './service/query-result.ts';
 export {
   createQueryService,
   type QueryRequest,
   type QueryService,
-} from './service/query-service.ts';
+} from '../../statements/service/query-service.ts';
 export { SmallQueries, type SmallQueriesOptions } from './threads/small-queries.ts';
 export type { SnapshotLender } from './threads/snapshot-lender.ts';
 export type { KeptResult, LentSnapshot, SnapshotLoan, TableCopy } from './threads/snapshot-loan.ts';

@@ -16,7 +16,7 @@ import type { ScannedTable } from '../../physical/scanned-table.ts';
 import type { Use } from '../../resolve/catalog-lookup.ts';
 import { type FilesTask, UNLOAD_COLUMNS } from '../../results/files/files-task.ts';
 import { explainResult } from '../../results/fixed-pages.ts';
-import { insertColumns } from '../../statements/mutations/plan-mutation.ts';
+import { insertColumns } from '../../../mutations/plan/plan-mutation.ts';
 import { type Claims, claimNeeds, requestFromCaches } from './claim-needs.ts';
 import type { FixedStatement, PlannedQuery, PlanningTimes } from './plan-statement.ts';
 import type { ScanDeps } from './scan-sources.ts';

@@ -25,14 +25,14 @@ import { type PlanContext, planQueryInSteps } from '../../plan/api.ts';
 import { analysed } from '../../resolve/analyse-allowed.ts';
 import { CatalogLookup, type Reader, type Use } from '../../resolve/catalog-lookup.ts';
 import type { FixedResult } from '../../results/fixed-pages.ts';
-import { fixedResult, innerOf, queryOf } from '../../statements/inner-query.ts';
+import { fixedResult, innerOf, queryOf } from './inner-query.ts';
 import {
   alterStatement,
   type Command,
   changeStatement,
   definitionStatement,
-} from '../../statements/plan-command.ts';
-import type { HotTiles } from '../../statements/show/catalog-rows.ts';
+} from '../../../statements/plan-command.ts';
+import type { HotTiles } from '../../../statements/show/catalog-rows.ts';
 import { constantRow } from './constant-row.ts';
 import type { FoundQuery, PlanCache } from './plan-cache.ts';
 

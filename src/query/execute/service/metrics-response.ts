@@ -1,7 +1,7 @@
 /** Has the query service answer a request about a table's metrics, as it runs a statement. */
 import { PROMQL_QUEUE_MS_DEFAULT } from '../../../base/limits/promql.ts';
 import type { MetricsRequest } from '../../../promql/api.ts';
-import type { QueryRequest, QueryService } from './query-service.ts';
+import type { QueryRequest, QueryService } from '../../../statements/service/query-service.ts';
 
 /** Resolves with the body of the response. The query ends when the signal aborts. */
 export async function metricsResponse(

@@ -44,10 +44,10 @@ import {
   commandPages,
   type ExecuteSql,
   insertPages,
-} from '../../statements/command-pages.ts';
-import type { RowsChange } from '../../statements/mutations/change-rows.ts';
-import { UnloadPages } from '../../statements/unload-pages.ts';
-import { handoverOf, PartPages } from '../../statements/unload-parts.ts';
+} from '../../../statements/command-pages.ts';
+import type { RowsChange } from '../../../mutations/change-rows.ts';
+import { UnloadPages } from '../../../statements/unload/unload-pages.ts';
+import { handoverOf, PartPages } from './unload-parts.ts';
 import type { PreparedQuery } from '../prepare/open-statement.ts';
 import type { PlannedQuery } from '../prepare/plan-statement.ts';
 import type { PreparedStatement } from '../prepare/prepare-statement.ts';

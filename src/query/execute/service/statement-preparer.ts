@@ -22,13 +22,13 @@ import type {
   Sharing,
 } from '../../../scan/api.ts';
 import type { ClientSession } from '../../analyse/schema-lookup.ts';
-import type { ViewReplacement } from '../../statements/mutations/change-rows.ts';
+import type { ViewReplacement } from '../../../mutations/change-rows.ts';
 import {
   type PrepareOptions,
   type ValidatedStatement,
   validateInSteps,
   validateStatement,
-} from '../../statements/validate-statement.ts';
+} from '../../../statements/validate-statement.ts';
 import { KeySamples } from '../prepare/key-samples.ts';
 import { PlanCache } from '../prepare/plan-cache.ts';
 import type { PlannedQuery } from '../prepare/plan-statement.ts';

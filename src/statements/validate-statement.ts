@@ -1,0 +1,110 @@
+/** Finds the columns and the parameters of a statement without running it, as PrepareQuery does. */
+import type { Action } from '../base/caller.ts';
+import { runSteps, type Steps } from '../base/concurrency/steps.ts';
+import type { AccountCatalog } from '../catalog/api.ts';
+import type { AnalysedQuery, ResultColumn } from '../query/analyse/api.ts';
+import type { ClientSession } from '../query/analyse/schema-lookup.ts';
+import { disabledFastPaths, parseInSteps } from '../query/parse/api.ts';
+import { analysed } from '../query/resolve/analyse-allowed.ts';
+import type { Reader } from '../query/resolve/catalog-lookup.ts';
+import { type WireType, wireType } from '../query/results/encoding/column-info.ts';
+import { UNLOAD_COLUMNS } from '../query/results/files/files-task.ts';
+import { explainResult } from '../query/results/fixed-pages.ts';
+import { fixedResult, queryOf } from '../query/execute/prepare/inner-query.ts';
+import { definitionColumns, insertColumns, mutationColumns } from '../mutations/plan/plan-mutation.ts';
+import { alterStatement } from './plan-command.ts';
+
+interface ValidationDeps {
+  readonly catalog: Pick<AccountCatalog, 'state'>;
+  readonly caller: Reader;
+}
+
+export interface ValidatedColumn {
+  readonly name: string;
+  readonly type: WireType;
+  /** The table that the column comes from, if it is a plain column of a table. */
+  readonly origin: { readonly database: string; readonly table: string } | undefined;
+  readonly aliased: boolean;
+  /** Present if sorting by the column puts appended rows into their order of arrival. */
+  readonly hasArrival?: true;
+}
+
+export interface ValidatedStatement {
+  readonly columns: readonly ValidatedColumn[];
+  readonly parameters: readonly { readonly name: string; readonly type: WireType }[];
+  /** Present for UNLOAD, whose columns are those of its own result. */
+  readonly isUnload?: true;
+}
+
+export interface PrepareOptions {
+  /** An action that the caller must be allowed in addition to those the statement needs. */
+  readonly action?: Action;
+  /** Default database for unqualified table names. */
+  readonly schema?: string | undefined;
+  /** Present for Trino clients. */
+  readonly session?: ClientSession | undefined;
+}
+
+/** Returns the PrepareQuery result for a statement. */
+export function validateStatement(
+  sql: string,
+  deps: ValidationDeps,
+  options?: PrepareOptions,
+): ValidatedStatement {
+  return runSteps(validateInSteps(sql, deps, options));
+}
+
+/** The result is based on the state of the catalog at the last step. */
+export function* validateInSteps(
+  sql: string,
+  { catalog, caller }: ValidationDeps,
+  options: PrepareOptions = {},
+): Steps<ValidatedStatement> {
+  // An invalid hint is an error of the statement.
+  disabledFastPaths(sql);
+  const tree = yield* parseInSteps(sql);
+  yield;
+  const { statement, lookup } = analysed(tree, { state: catalog.state, caller, ...options });
+  if (statement.kind === 'unload') {
+    const parameters = parametersOf(statement.query);
+    return { columns: described(UNLOAD_COLUMNS), parameters, isUnload: true };
+  }
+  if (statement.kind === 'change' || statement.kind === 'named-change') {
+    const parameters = statement.kind === 'change' ? parametersOf(statement.query) : [];
+    return { columns: described(mutationColumns(statement.change)), parameters };
+  }
+  if (statement.kind === 'alter-table')
+    return { columns: described(alterStatement(statement, lookup).columns), parameters: [] };
+  if (statement.kind === 'definition')
+    return { columns: described(definitionColumns(statement.definition)), parameters: [] };
+  if (statement.kind === 'insert') {
+    const columns = described(insertColumns(statement.insertion));
+    return { columns, parameters: parametersOf(statement.query) };
+  }
+  const explained = statement.kind === 'explain' ? queryOf(statement) : undefined;
+  if (explained !== undefined) {
+    return { columns: described(explainResult([]).columns), parameters: parametersOf(explained) };
+  }
+  if (statement.kind !== 'query') {
+    return { columns: described(fixedResult(statement, lookup).columns), parameters: [] };
+  }
+  return {
+    columns: statement.columns.map(({ name, type, origin, aliased, arrival }) => ({
+      name,
+      type: wireType(type),
+      origin: origin?.table,
+      aliased,
+      ...(arrival && { hasArrival: true as const }),
+    })),
+    parameters: parametersOf(statement),
+  };
+}
+
+function described(columns: readonly ResultColumn[]): readonly ValidatedColumn[] {
+  const made = { origin: undefined, aliased: false };
+  return columns.map(({ name, type }) => ({ name, type: wireType(type), ...made }));
+}
+
+function parametersOf({ parameters }: AnalysedQuery): ValidatedStatement['parameters'] {
+  return parameters.map(({ name, type }) => ({ name, type: wireType(type) }));
+}
