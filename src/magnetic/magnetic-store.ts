@@ -8,12 +8,13 @@
  *   <directory>/drafts/<random>.parquet   staging files; emptied at open()
  *   <directory>/files/                    the ranges of remote objects that were read (disk-cache/)
  *
- * Manifests have the same life as objects, but are read through a cache (manifest-cache.ts).
+ * Manifests have the same life as objects, but are read through a cache (cache/manifest-cache.ts).
  *
  * An object is durable when put() resolves. The caller must then either commit a record that refers
  * to it, or retire it. A crash in between leaves an orphan, which collectGarbage() finds at the
- * next start. A retired object is set aside (garbage-collector.ts) when its last reader has
- * released it. Readers get their objects from snapshot(), already held (object-holds.ts).
+ * next start. A retired object is set aside (collection/garbage-collector.ts) when its last reader
+ * has released it. Readers get their objects from snapshot(), already held
+ * (collection/object-holds.ts).
  */
 
 import { crc32 } from 'node:zlib';
@@ -410,9 +411,9 @@ export class MagneticStore {
   }
 
   /**
-   * Reconciles the stored objects with the metadata (reconcile-objects.ts), and then starts the
-   * garbage collector, which checks the references again before each deletion. The store may be
-   * used meanwhile. After a failure, it may be called again.
+   * Reconciles the stored objects with the metadata (collection/reconcile-objects.ts), and then
+   * starts the garbage collector, which checks the references again before each deletion. The store
+   * may be used meanwhile. After a failure, it may be called again.
    */
   async collectGarbage(references: ObjectReferences): Promise<FoundObjects> {
     const collector = this.#collector;

@@ -1,8 +1,9 @@
 /**
  * The ports through which a member reaches its machine and the services around it. Production uses
- * node-platform.ts; the simulation in test/sim/cell supplies deterministic implementations.
+ * processes/node-platform.ts; the simulation in test/sim/cell supplies deterministic
+ * implementations.
  *
- * Logs, objects and the message bus are not here: they belong to Storage (storage.ts).
+ * Logs, objects and the message bus are not here: they belong to Storage (storage/storage.ts).
  */
 
 import type { Target } from '../backup/api.ts';

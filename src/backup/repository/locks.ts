@@ -1,6 +1,6 @@
 /**
- * Keeps a sweep (sweep.ts) from deleting what another process is about to refer to. A writer never
- * waits for a sweep to finish, because the backup would fall behind:
+ * Keeps a sweep (backup/upkeep/sweep.ts) from deleting what another process is about to refer to. A
+ * writer never waits for a sweep to finish, because the backup would fall behind:
  *
  *   a writer   holds `locks/upload-…` from its first upload until a restore point names the files,
  *              and cancels all sweeps before it relies on a file that it has found

@@ -6,8 +6,8 @@
  *   a later one   deletes what is on that list and still garbage, once the grace period is over
  *
  * The grace period lets a running restore finish, and an operator put back a file that was moved by
- * mistake. Each timeline keeps its own list, so no process judges by the clock of another. locks.ts
- * protects the files that writers are about to refer to.
+ * mistake. Each timeline keeps its own list, so no process judges by the clock of another.
+ * backup/repository/locks.ts protects the files that writers are about to refer to.
  */
 import { BACKUP_GRACE_MS } from '../../base/limits/backup.ts';
 import { OBJECT_DELETIONS_AT_ONCE_MAX } from '../../base/limits/store.ts';

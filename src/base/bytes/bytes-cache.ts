@@ -7,7 +7,7 @@
  *   lookUp     else by the hash of the bytes
  *
  * An entry has no object but its item, so that a million of them are cheap to keep. The size is
- * limited by a budget (cache-budget.ts), which empties the cache when necessary.
+ * limited by a budget (base/collections/cache-budget.ts), which empties the cache when necessary.
  */
 
 import type { CacheAccount, CacheBudget } from '../collections/cache-budget.ts';

@@ -1,4 +1,7 @@
-/** Half-open time ranges in milliseconds. intervals.ts has the operations on their sets. */
+/**
+ * Half-open time ranges in milliseconds. base/numbers/intervals.ts has the operations on their
+ * sets.
+ */
 import type { Interval } from '../numbers/intervals.ts';
 
 export type MsRange = Interval;

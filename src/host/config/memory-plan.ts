@@ -10,7 +10,7 @@
  *                          ├─ object cache   10 %, plus half of the memory store's free space
  *                          └─ untracked memory, and more for sealing
  *
- * ../memory-budget.ts measures what the components really hold while the server runs.
+ * host/memory/memory-budget.ts measures what the components really hold while the server runs.
  */
 import {
   DIVIDED_MEMORY_SHARE_MIN,

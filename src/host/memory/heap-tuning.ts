@@ -59,7 +59,8 @@ export class HeapTuner {
     const percent = isUnderPressure
       ? HEAP_GROWTH_PERCENT_MIN
       : heapGrowthPercent(this.#limitBytes, heapBytes);
-    // A lower value is set repeatedly, because compiler.ts sets the maximum after startup.
+    // A lower value is set repeatedly, because host/process/compiler.ts sets the maximum after
+    // startup.
     if (percent < HEAP_GROWTH_PERCENT_MAX || percent !== this.#growthPercent) {
       this.#setFlag(`--heap-growing-percent=${percent}`);
     }

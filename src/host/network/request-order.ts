@@ -10,7 +10,7 @@
  * throughput.
  *
  * Requests of one account start in the order in which their bodies arrived. Accounts are served
- * round-robin (semaphore.ts), so a quiet account does not wait behind a busy one.
+ * round-robin (base/concurrency/semaphore.ts), so a quiet account does not wait behind a busy one.
  */
 
 import { Semaphore } from '../../base/concurrency/semaphore.ts';

@@ -34,6 +34,7 @@ export function tuneForServing(): void {
   saveCompileCache();
   // Skip the interpreter tier, which speeds up the first queries.
   setFlagsFromString('--always-sparkplug');
-  // Collect the old generation less often. heap-tuning.ts lowers this when memory is scarce.
+  // Collect the old generation less often. host/memory/heap-tuning.ts lowers this when memory is
+  // scarce.
   setFlagsFromString(`--heap-growing-percent=${HEAP_GROWTH_PERCENT_MAX}`);
 }

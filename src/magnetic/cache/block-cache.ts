@@ -69,7 +69,10 @@ export class BlockCache {
     this.#entries.clear();
   }
 
-  /** The caller must hold the object (object-holds.ts) until it has closed the result. */
+  /**
+   * The caller must hold the object (magnetic/collection/object-holds.ts) until it has closed the
+   * result.
+   */
   open(object: IndexedFile, requester: Requester): ObjectBlocks {
     return new ObjectBlocks(object, this.#source, { entries: this.#entries, requester });
   }

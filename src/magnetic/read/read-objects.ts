@@ -76,7 +76,10 @@ export interface RowSelector {
 /** DuckDB estimates that a condition selects a fifth of the rows. */
 const EXPECTED_SHARE = 5;
 
-/** A SELECT with the columns named as object-layout.ts says; undefined when there are no objects. */
+/**
+ * A SELECT with the columns named as magnetic/format/object-layout.ts says; undefined when there
+ * are no objects.
+ */
 export function objectsRelation(read: ObjectsRead): string | undefined {
   // Each join has buffers that DuckDB cannot spill, so objects that are read alike share one.
   const alike = new Map<string, ReadableObject[]>();

@@ -6,11 +6,10 @@ import { createHash, type Hash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
 import { assertDefined } from '../../base/assert.ts';
 import { floorMs } from '../../base/time/ms-ranges.ts';
-import { readPageHeader } from '../../codecs/parquet/api.ts';
+import { readPageHeader, readTail } from '../../codecs/parquet/api.ts';
 import { viewOf } from '../../engine/api.ts';
 import type { Disk } from '../../host/files/disk.ts';
 import type { CheckedRange, TileObject } from '../../tiles/api.ts';
-import { insertBeforeFooter } from '../format/before-footer.ts';
 import { type ColumnContent, type KeyColumn, objectColumn } from '../format/object-layout.ts';
 import type { ObjectReader } from '../read/object-reader.ts';
 import { readKeyAt } from '../read/object-series.ts';
@@ -202,4 +201,23 @@ function timesOf(times: BigInt64Array): [firstMs: number, lastMs: number] {
     if (times[row]! > last) last = times[row]!;
   }
   return [floorMs(first), floorMs(last)];
+}
+
+/**
+ * Puts bytes directly before the footer, where other readers of Parquet do not look. `bytesAt`
+ * receives the offset that they will have.
+ */
+async function insertBeforeFooter(
+  disk: Disk,
+  path: string,
+  bytesAt: (offset: number) => Uint8Array | Promise<Uint8Array>,
+): Promise<void> {
+  const file = await disk.open(path, 'update');
+  try {
+    const { footerAt, bytes } = await readTail(file);
+    const footer = await bytes(footerAt, (await file.size()) - footerAt);
+    await file.write([await bytesAt(footerAt), footer], footerAt);
+  } finally {
+    await file.close();
+  }
 }

@@ -12,8 +12,8 @@
  *     array       the first bytes of all values, then the second ones, and so on; deflated
  *
  * All numbers are little-endian. A reader that does not know the version treats the object as
- * having no summary. The checksums of the file (object-tail.ts) follow the arrays, and count as
- * their bytes.
+ * having no summary. The checksums of the file (magnetic/format/object-tail.ts) follow the arrays,
+ * and count as their bytes.
  */
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { assert, assertDefined } from '../../base/assert.ts';

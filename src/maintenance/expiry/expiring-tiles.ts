@@ -9,6 +9,7 @@
 import type { Nanos, TableId, TileId } from '../../base/brand.ts';
 import { PriorityQueue } from '../../base/collections/priority-queue.ts';
 import { smaller } from '../../base/numbers/arithmetic.ts';
+import { floorMs } from '../../base/time/ms-ranges.ts';
 import {
   type Catalog,
   type Retention,
@@ -17,7 +18,7 @@ import {
 } from '../../catalog/api.ts';
 import { generationsOf, type Manifest, type Tile, WHOLE_PLANE } from '../../tiles/api.ts';
 import type { Times } from '../policy/tile-policy.ts';
-import { dueMsOf, nowMsOf } from '../scheduler/due-time.ts';
+import { dueMsOf } from '../policy/tile-times.ts';
 
 const CLOCKS = ['now', 'expiryNow'] as const;
 /** Tables that are listed at once. All are due after a start, which must not stall the process. */
@@ -62,7 +63,7 @@ export class ExpiringTiles {
 
   /** Returns the expired tiles of the tables that are due. */
   take(times: Times): readonly TileId[] {
-    const due = CLOCKS.flatMap((clock) => this.#tables[clock].takeUpTo(nowMsOf(times[clock])));
+    const due = CLOCKS.flatMap((clock) => this.#tables[clock].takeUpTo(floorMs(times[clock])));
     // A clock that was ahead may have been corrected.
     const corrected = times.now < this.#lastNow ? this.#kept.keys() : [];
     this.#lastNow = times.now;
@@ -98,7 +99,7 @@ export class ExpiringTiles {
     const expired: TileId[] = [];
     let kept = 0;
     const oldest = tiles.entries(table, { timeHi: timeHi as Nanos });
-    // The tiles of a manifest expire once tile-offloader.ts has inlined it.
+    // The tiles of a manifest expire once maintenance/offload/tile-offloader.ts has inlined it.
     for (const manifest of oldest.manifests) this.#listAtEnd(manifest, retention, times);
     for (const tile of oldest.tiles) {
       this.#listAtEnd(tile, retention, times);

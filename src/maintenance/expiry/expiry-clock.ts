@@ -1,5 +1,5 @@
 /**
- * The clock used for retention: the system clock behind a clock-skew guard (trusted-time.ts). A
+ * The clock used for retention: the system clock behind a clock-skew guard. A
  * warning is logged while the guard holds back the expiry of rows.
  *
  * The trusted time is persisted in the data directory for the next process. Without that file, it

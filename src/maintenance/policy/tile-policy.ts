@@ -1,6 +1,6 @@
 /**
- * The maintenance policy: a pure function that picks a tile's next task, if any. tile-work.ts
- * executes it.
+ * The maintenance policy: a pure function that picks a tile's next task, if any.
+ * maintenance/scheduler/tile-work.ts executes it.
  *
  *     now − M − G             now − M                        now
  *         │    magnetic store    │      memory store          │

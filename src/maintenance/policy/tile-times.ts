@@ -1,5 +1,6 @@
 /** The spans of time by which the maintenance policy cuts and merges tiles. */
 import { larger } from '../../base/numbers/arithmetic.ts';
+import { floorMs } from '../../base/time/ms-ranges.ts';
 import type { Retention } from '../../catalog/api.ts';
 import type { TileObject } from '../../tiles/api.ts';
 
@@ -8,6 +9,11 @@ export const DAY = 24n * HOUR;
 
 export function nanosOf(ms: number): bigint {
   return BigInt(Math.ceil(ms)) * 1_000_000n;
+}
+
+/** Rounds a deadline up to the milliseconds by which queues are ordered. Undefined is never due. */
+export function dueMsOf(nanos: bigint | undefined): number {
+  return nanos === undefined ? Number.POSITIVE_INFINITY : floorMs(nanos + 999_999n);
 }
 
 /** Returns the newest time in the objects, or `other` if that is newer. */

@@ -1,6 +1,6 @@
 /**
- * Finds the tiles that have a maintenance task. Nothing is polled: the policy (tile-policy.ts)
- * examines a tile only after an event that may give it a task.
+ * Finds the tiles that have a maintenance task. Nothing is polled: the policy
+ * (maintenance/policy/tile-policy.ts) examines a tile only after an event that may give it a task.
  *
  *   a metadata record ──────┐                  ┌─► has a task: task-queue.ts
  *   new hot rows ───────────┤                  │
@@ -13,7 +13,7 @@
 import { assertDefined } from '../../base/assert.ts';
 import type { GenerationId, Nanos, ShardId, TableId, TileId } from '../../base/brand.ts';
 import { PriorityQueue } from '../../base/collections/priority-queue.ts';
-import type { MsRange } from '../../base/time/ms-ranges.ts';
+import { floorMs, type MsRange } from '../../base/time/ms-ranges.ts';
 import {
   allViewsOf,
   type Catalog,
@@ -38,8 +38,8 @@ import {
   type Times,
 } from '../policy/tile-policy.ts';
 import type { TileSettings } from '../policy/tile-settings.ts';
+import { dueMsOf } from '../policy/tile-times.ts';
 import { retilingDelayOf } from '../policy/windows.ts';
-import { dueMsOf, nowMsOf } from './due-time.ts';
 import { knownHotRows } from './known-hot-rows.ts';
 import { TaskQueue } from './task-queue.ts';
 
@@ -158,8 +158,8 @@ export class DueTiles {
     this.#followUpgrade();
     this.#collectWrites();
     const due = [
-      this.#byClock.takeUpTo(nowMsOf(times.now)),
-      this.#byTrusted.takeUpTo(nowMsOf(times.expiryNow)),
+      this.#byClock.takeUpTo(floorMs(times.now)),
+      this.#byTrusted.takeUpTo(floorMs(times.expiryNow)),
       this.#byElapsed.takeUpTo(clock.elapsedMs()),
       this.#backoffs.takeUpTo(clock.elapsedMs()),
       this.#expiring.take(times),
@@ -316,11 +316,11 @@ export class DueTiles {
     // A generation ages by whichever clock advances more.
     this.#byClock.set(
       id,
-      Math.min(dueMsOf(retention), dueMsOf(window), nowMsOf(facts.now) + waitMs),
+      Math.min(dueMsOf(retention), dueMsOf(window), floorMs(facts.now) + waitMs),
     );
     this.#byElapsed.set(id, this.#options.clock.elapsedMs() + waitMs);
     this.#byTrusted.set(id, dueMsOf(deletion));
-    if (this.#held.has(id)) this.#byTrusted.lower(id, nowMsOf(facts.expiryNow) + HELD_RECHECK_MS);
+    if (this.#held.has(id)) this.#byTrusted.lower(id, floorMs(facts.expiryNow) + HELD_RECHECK_MS);
     if (active !== undefined) this.#byElapsed.lower(id, this.#stats.extentRefreshMs(active));
   }
 
@@ -364,7 +364,7 @@ export class DueTiles {
     if (this.#hasOlderMembers) return true;
     const { catalog, memory, expiry } = this.#options;
     const known = knownHotRows(memory, tile);
-    const isHeld = isNeededByView(catalog.state, table, times, nowMsOf(expiry.now()), known);
+    const isHeld = isNeededByView(catalog.state, table, times, floorMs(expiry.now()), known);
     if (isHeld) this.#held.add(tile.id);
     return isHeld;
   }

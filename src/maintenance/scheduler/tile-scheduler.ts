@@ -138,7 +138,7 @@ export class TileScheduler {
     });
   }
 
-  /** Returns the time by which rows expire (expiry-clock.ts). */
+  /** Returns the time by which rows expire (maintenance/expiry/expiry-clock.ts). */
   trustedNow(): Nanos {
     return this.#expiry.now();
   }

@@ -1,5 +1,6 @@
 /**
- * Executes the maintenance task that tile-policy.ts picked for a tile, in crash-safe steps.
+ * Executes the maintenance task that maintenance/policy/tile-policy.ts picked for a tile, in
+ * crash-safe steps.
  *
  *   cut      hold writes ─► commit
  *   seal     commit freeze ─► drain ─► staging files ─► objects ─► commit ─► truncate WAL

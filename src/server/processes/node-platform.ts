@@ -1,4 +1,7 @@
-/** The production implementation of the ports in platform.ts: real time, disks, threads and sockets. */
+/**
+ * The production implementation of the ports in server/platform.ts: real time, disks, threads and
+ * sockets.
+ */
 
 import { Readiness } from '../../api/admin/api.ts';
 import { openTarget } from '../../backup/api.ts';

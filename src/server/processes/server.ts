@@ -1,11 +1,11 @@
 /**
- * Starts a server process: opens its storage, and runs a member (member.ts) on the real machine
- * behind an HTTP listener.
+ * Starts a server process: opens its storage, and runs a member (server/member.ts) on the real
+ * machine behind an HTTP listener.
  *
  *   data directory locked → credentials → port open (503 but for /health) → member started → ready
  *
- * Only what needs a socket belongs here. Everything else belongs in member.ts, where the simulation
- * runs it too.
+ * Only what needs a socket belongs here. Everything else belongs in server/member.ts, where the
+ * simulation runs it too.
  */
 import { resolve } from 'node:path';
 import {

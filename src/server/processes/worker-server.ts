@@ -1,4 +1,4 @@
-/** Starts the process of a cluster worker: its storage, its HTTP listener, and worker.ts. */
+/** Starts the process of a cluster worker: its storage, its HTTP listener, and server/worker.ts. */
 import { resolve } from 'node:path';
 import { operateRoutes, Readiness } from '../../api/admin/api.ts';
 import { type WorkerHandlers, workerRoutes } from '../../api/api.ts';

@@ -3,7 +3,13 @@
  * memory.
  */
 
-import { type BackupWatermark, directoryIdentity } from '../../backup/api.ts';
+import {
+  type BackupWatermark,
+  directoryIdentity,
+  type Progress,
+  readLocalProgress,
+  TimestampIndex,
+} from '../../backup/api.ts';
 import { systemClock } from '../../host/clock.ts';
 import { lockDirectory } from '../../host/files/directory-lock.ts';
 import { type Disk, ifMissing, makeDurableDirectory } from '../../host/files/disk.ts';
@@ -35,15 +41,16 @@ import {
   type Logs,
   readStoredLog,
 } from '../../substrate/wal/api.ts';
-import { type BackupState, openBackupState } from '../backup/backup-state.ts';
 import {
   asideDirOf,
+  backupDirOf,
   bucketDirOf,
   extentDirOf,
   logDirOf,
   METADATA_LOG,
   magneticDirOf,
   objectDirOf,
+  SHARD_LOG,
   shardLogName,
   spillDirOf,
 } from './data-directory.ts';
@@ -235,4 +242,27 @@ async function evidenceOfUse(disk: Disk, dataDir: string): Promise<string | unde
 async function namesIn(disk: Disk, directory: string): Promise<readonly string[]> {
   const entries = (await disk.list(directory).catch(ifMissing)) ?? [];
   return entries.map(({ name }) => name);
+}
+
+/** What a data directory records about its backup. */
+interface BackupState {
+  readonly index: TimestampIndex;
+  readonly progress: Progress | undefined;
+}
+
+/** Must be called before the logs are opened, so that they retain what is not archived yet. */
+async function openBackupState(dataDir: string): Promise<BackupState> {
+  const directory = backupDirOf(dataDir);
+  await makeDurableDirectory(nodeDisk, directory, dataDir);
+  const progress = await readLocalProgress(nodeDisk, directory);
+  const index = await TimestampIndex.open({
+    directory,
+    logs: [METADATA_LOG, SHARD_LOG],
+    disk: nodeDisk,
+    random: systemRandom,
+    clock: systemClock,
+    bootId: systemProcesses.self().space,
+  });
+  if (progress !== undefined) index.retain(progress.watermark);
+  return { index, progress };
 }
