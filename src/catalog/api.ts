@@ -98,29 +98,29 @@ export {
 } from './kinds/table-traits.ts';
 export { accountToJson, tableToJson } from './log/account-json.ts';
 export { catalogModel, namedFilesCodec } from './log/catalog-model.ts';
-export { lacksMark } from './log/format-mark.ts';
 export {
-  ARRIVAL_FORMAT,
-  type CatalogRecord,
-  COMMIT_PROTOCOL_FORMAT,
-  EXPIRY_FORMAT,
-  LOG_AGAIN_FORMAT,
-  METRICS_FORMAT,
-  MUTATIONS_FORMAT,
-  PLACEMENT_FORMAT,
+  type Compatibility,
+  type Feature,
+  formatOfRelease,
+  type MemberFormats,
   RECORDS_FORMAT,
-  REPLACED_ROWS_FORMAT,
-  type RestoredDefinition,
-  recordsIn,
-  type SingleRecord,
-  SNAPSHOT_10_FORMAT,
-  TABLE_RESTORE_FORMAT,
-  type TileRecord,
-  TRANSACTION_FORMAT,
-  transactionOf,
-  VIEWS_FORMAT,
-} from './log/records.ts';
+  releaseOfFormat,
+} from './log/compatibility.ts';
+export { type CatalogMetadata, operationsOfEntry } from './log/operation-log.ts';
 export { missingTable } from './missing.ts';
+export {
+  batchOf,
+  type Commit,
+  type MutationCommitted,
+  type MutationEffect,
+  type Operation,
+  operationsIn,
+  type SingleOperation,
+  type TableDefinition,
+  type TableOperation,
+  type TileDifference,
+  type TileOperation,
+} from './operations.ts';
 export {
   attributeNameError,
   dimensionNameError,
@@ -129,7 +129,7 @@ export {
   utf8Length,
 } from './tables/column-names.ts';
 export { decideAlterTable } from './tables/decide-alter-table.ts';
-export { tableInRestore } from './tables/decide-table-restore.ts';
+export { stagedTable } from './tables/decide-staged-table.ts';
 export type {
   AccountKey,
   DatabaseEntry,
@@ -168,17 +168,15 @@ export { type Measure, type SchemaAdditions, TableSchema } from './tables/table-
 export type { TypeChange } from './tables/type-change.ts';
 export { freeNames, type NameCounts } from './tables/unused-names.ts';
 export { type Erasure, type ErasureParty, erasureOf } from './tiles/erasures.ts';
-export { manifestOf, offloadRecord } from './tiles/offloading.ts';
+export { manifestOf, offloadOperation } from './tiles/offloading.ts';
 export type { ReadSet } from './tiles/read-set.ts';
 export { type StoredFiles, storedFiles, storedObjects } from './tiles/stored-objects.ts';
-export { areEpochsCurrent, isWithinSchema, readSetOf } from './tiles/tile-commit.ts';
+export { areEpochsCurrent, differencesIn, isWithinSchema, readSetOf } from './tiles/tile-commit.ts';
 export { type CompletedStatements, completedBy } from './transactions/completed-statements.ts';
 export { untilInsertsEnd } from './transactions/insert-waits.ts';
 export {
   type CommittedInsert,
-  type InsertStep,
   type Inserts,
-  insertRecord,
   insertsInto,
   isRunning,
   lastUpsertOf,
@@ -186,6 +184,7 @@ export {
   type OpenInsert,
   openInsert,
 } from './transactions/inserts.ts';
+export type { TableLock } from './transactions/table-locks.ts';
 export { kindOfTable } from './views/decide-view.ts';
 export { isCurrentRefresh } from './views/fold-views.ts';
 export {

@@ -1,4 +1,4 @@
-/** Translates a record into the change event that stores, caches and background tasks receive. */
+/** Translates an operation into the change event that stores, caches and background tasks receive. */
 import { assertDefined, assertNever } from '../base/assert.ts';
 import type { GenerationId, TableId, TileId } from '../base/brand.ts';
 import {
@@ -11,69 +11,82 @@ import {
 } from '../tiles/api.ts';
 import type { CatalogChange, TileChanges } from './catalog.ts';
 import { type CatalogState, tableOf, tablesOfAccount } from './catalog-state.ts';
-import type { SingleRecord, TileRecord, TileSealedRecord } from './log/records.ts';
+import type { SingleOperation, TileDifference, TileOperation } from './operations.ts';
 import { tilesOf } from './tiles/tile-commit.ts';
 
 export function changesOf(
   before: CatalogState,
   after: CatalogState,
-  record: SingleRecord,
+  operation: SingleOperation,
 ): readonly CatalogChange[] {
-  if (record.kind === 'account-placed')
-    return tablesOfAccount(after, record.account).map((table) => ({
+  if (operation.kind === 'account-placed')
+    return tablesOfAccount(after, operation.account).map((table) => ({
       kind: 'table-updated',
       table,
     }));
-  const change = changeOf(before, after, record);
+  const change = changeOf(before, after, operation);
   return change === undefined ? [] : [change];
 }
 
-/** Undefined for a record that concerns only the catalog itself. */
+/** Undefined for an operation that concerns only the catalog itself. */
 function changeOf(
   before: CatalogState,
   after: CatalogState,
-  record: SingleRecord,
+  operation: SingleOperation,
 ): CatalogChange | undefined {
-  switch (record.kind) {
+  switch (operation.kind) {
     case 'table-created': {
-      const table = tableOf(after, record.id);
-      return { kind: 'table-created', table, tiles: openedTiles(record.id, [record.tile]) };
+      const table = tableOf(after, operation.id);
+      return { kind: 'table-created', table, tiles: openedTiles(operation.id, [operation.tile]) };
     }
     case 'table-deleted': {
-      const table = tableOf(before, record.id);
-      return { kind: 'table-deleted', table, tiles: removedTiles(before.tiles.entries(record.id)) };
+      const table = tableOf(before, operation.id);
+      return {
+        kind: 'table-deleted',
+        table,
+        tiles: removedTiles(before.tiles.entries(operation.id)),
+      };
     }
     case 'view-created':
     case 'table-updated':
     case 'table-dropped':
-    case 'table-restored':
-    case 'table-restore-started':
-      return { kind: 'table-updated', table: tableOf(after, record.id) };
+    case 'table-published':
+    case 'table-staged':
+      return { kind: 'table-updated', table: tableOf(after, operation.id) };
     case 'table-altered': {
-      const { kind } = record.change;
+      const { kind } = operation.change;
       const hasNames = kind === 'rename-column' || kind === 'drop-column';
-      const table = tableOf(after, record.id);
+      const table = tableOf(after, operation.id);
       return { kind: hasNames ? 'columns-renamed' : 'table-updated', table };
     }
     case 'schema-extended':
-      return { kind: 'schema-extended', table: tableOf(after, record.table) };
+      return { kind: 'schema-extended', table: tableOf(after, operation.table) };
     case 'generation-opened':
     case 'generation-frozen':
     case 'tile-cut':
     case 'tile-sealed':
-    case 'rows-changed':
+    case 'mutation-committed':
+    case 'objects-added':
     case 'tile-divided':
     case 'tiles-merged':
     case 'tiles-offloaded':
     case 'manifest-dropped':
     case 'manifest-inlined':
-      return tileChangeOf(before, after, record);
+      return tileChangeOf(before, after, operation);
+    case 'insert-opened':
+    case 'table-locked':
+    case 'transaction-ended':
+    case 'refresh-started':
+    case 'refresh-failed':
+    case 'commits-fenced':
+    case 'erasure-progressed':
+      return { kind: 'tiles-changed', tiles: NO_CHANGES };
+    case 'bins-reopened':
+      return { kind: 'tiles-changed', tiles: NO_CHANGES, refreshed: operation.reopened.view };
     case 'shards-added':
-      return { kind: 'shards-added', shards: record.shards };
+      return { kind: 'shards-added', shards: operation.shards };
     case 'shard-owned':
-      return { kind: 'shard-owned', shard: record.shard, owner: record.owner };
-    case 'of-account':
-      return changeOf(before, after, record.record);
+      return { kind: 'shard-owned', shard: operation.shard, owner: operation.owner };
     case 'account-moved':
     case 'account-placed':
     case 'account-received':
@@ -96,27 +109,33 @@ function changeOf(
     case 'batch-load-forgotten':
       return undefined;
     default:
-      return assertNever(record, 'catalog record');
+      return assertNever(operation, 'operation');
   }
 }
 
 function tileChangeOf(
   before: CatalogState,
   after: CatalogState,
-  record: TileRecord,
+  operation: TileOperation,
 ): CatalogChange {
-  const change = { kind: 'tiles-changed', tiles: tilesChanged(before, after, record) } as const;
-  if (record.kind !== 'rows-changed') return change;
-  const { droppedMeasure, typeChange, refreshCommitted, reopened, purged, tiles } = record;
-  const retyped = (droppedMeasure ?? typeChange)?.table;
-  const refreshed = (refreshCommitted ?? reopened)?.view;
-  const mutated = purged ?? (tiles[0] && before.tiles.tile(tiles[0].tile)?.table);
-  return {
-    ...change,
-    ...(mutated !== undefined && { mutated }),
-    ...(retyped !== undefined && { retyped }),
-    ...(refreshed !== undefined && { refreshed }),
-  };
+  const change = { kind: 'tiles-changed', tiles: tilesChanged(before, after, operation) } as const;
+  if (operation.kind !== 'mutation-committed' && operation.kind !== 'objects-added') return change;
+  const [first] = operation.tiles;
+  const mutated = first && before.tiles.tile(first.tile)?.table;
+  const changed = { ...change, ...(mutated !== undefined && { mutated }) };
+  const effect = operation.kind === 'mutation-committed' ? operation.effect : undefined;
+  switch (effect?.kind) {
+    case 'erasure':
+      return { ...change, mutated: effect.table };
+    case 'measure-dropped':
+      return { ...changed, retyped: effect.table };
+    case 'type-changed':
+      return { ...changed, retyped: effect.change.table };
+    case 'view-refreshed':
+      return { ...changed, refreshed: effect.refresh.view };
+    default:
+      return changed;
+  }
 }
 
 const NO_CHANGES: TileChanges = { touched: [], opened: [], frozen: [], dropped: [], retired: [] };
@@ -138,51 +157,63 @@ function removedTiles({ tiles, manifests }: IndexEntries): TileChanges {
   };
 }
 
-function tilesChanged(before: CatalogState, after: CatalogState, record: TileRecord): TileChanges {
+function tilesChanged(
+  before: CatalogState,
+  after: CatalogState,
+  operation: TileOperation,
+): TileChanges {
   const tileBefore = (id: TileId): Tile => assertDefined(before.tiles.tile(id), `tile ${id}`);
-  switch (record.kind) {
+  switch (operation.kind) {
     case 'generation-opened': {
-      const { table, active } = tileBefore(record.tile);
-      const { tile, generation } = record;
+      const { table, active } = tileBefore(operation.tile);
+      const { tile, generation } = operation;
       const opened = [{ generation, tile, table }];
       return { ...NO_CHANGES, touched: [tile], opened, frozen: present(active) };
     }
     case 'generation-frozen': {
-      const { active } = tileBefore(record.tile);
-      return { ...NO_CHANGES, touched: [record.tile], frozen: present(active) };
+      const { active } = tileBefore(operation.tile);
+      return { ...NO_CHANGES, touched: [operation.tile], frozen: present(active) };
     }
     case 'tile-cut': {
-      const { table } = tileBefore(record.tile);
-      const changes = openedTiles(table, record.above);
-      return { ...changes, touched: [record.tile, ...record.above] };
+      const { table } = tileBefore(operation.tile);
+      const changes = openedTiles(table, operation.above);
+      return { ...changes, touched: [operation.tile, ...operation.above] };
     }
     case 'tile-sealed': {
-      const { tile, generations } = record;
-      const retired = retiredBy(record, tileBefore(tile));
+      const { tile, generations } = operation;
+      const retired = retiredBy(operation, tileBefore(tile));
       return { ...NO_CHANGES, touched: [tile], dropped: generations, retired };
     }
-    case 'rows-changed': {
-      const touched = record.tiles.map(({ tile }) => tile);
-      const retired = record.tiles.flatMap((change) => retiredBy(change, tileBefore(change.tile)));
+    case 'mutation-committed':
+    case 'objects-added': {
+      const touched = operation.tiles.map(({ tile }) => tile);
+      const retired = operation.tiles.flatMap((change) =>
+        retiredBy(change, tileBefore(change.tile)),
+      );
       return { ...NO_CHANGES, touched, retired };
     }
     case 'tile-divided':
-      return { ...NO_CHANGES, touched: [record.tile, ...record.above] };
+      return { ...NO_CHANGES, touched: [operation.tile, ...operation.above] };
     case 'tiles-merged': {
-      const { active } = tileBefore(record.a);
-      return { ...NO_CHANGES, touched: [record.a, record.b], frozen: present(active) };
+      const { active } = tileBefore(operation.a);
+      return { ...NO_CHANGES, touched: [operation.a, operation.b], frozen: present(active) };
     }
     case 'tiles-offloaded':
-      return { ...NO_CHANGES, touched: tilesOf(record), retired: record.replaced, isMove: true };
+      return {
+        ...NO_CHANGES,
+        touched: tilesOf(operation),
+        retired: operation.replaced,
+        isMove: true,
+      };
     case 'manifest-dropped':
     case 'manifest-inlined': {
-      const { key } = record;
+      const { key } = operation;
       const { table, rectangle } = assertDefined(before.tiles.manifests.get(key), key);
       const touched = after.tiles.resident(table, rectangle).map(({ id }) => id);
       return { ...NO_CHANGES, touched, retired: [key], isMove: true };
     }
     default:
-      return assertNever(record, 'tile record');
+      return assertNever(operation, 'tile operation');
   }
 }
 
@@ -191,13 +222,14 @@ function tilesChanged(before: CatalogState, after: CatalogState, record: TileRec
  * all its rows were deleted or restored, or if it is the base of a deletion list.
  */
 function retiredBy(
-  { removed, added, deleted = [] }: Pick<TileSealedRecord, 'removed' | 'added' | 'deleted'>,
+  { removed, added, deleted = [] }: TileDifference,
   tile: Tile,
 ): readonly string[] {
   const now = [...added, ...deleted.map(([, object]) => object)].map(tileObjectFromJson);
   const kept = new Set(now.flatMap(withBase).map(({ key }) => key));
+  const keys = new Set(removed);
   const bases = tile.objects.flatMap(({ key, base }) =>
-    base !== undefined && removed.includes(key) ? base.key : [],
+    base !== undefined && keys.has(key) ? base.key : [],
   );
   return [...new Set([...removed, ...bases])].filter((key) => !kept.has(key));
 }

@@ -25,9 +25,15 @@ import {
 } from './catalog-state.ts';
 import type { Decision } from './decision.ts';
 import { foldCatalog } from './fold-catalog.ts';
-import { recordOf } from './folded-account.ts';
 import { catalogModel } from './log/catalog-model.ts';
-import type { AccountRecord, CatalogRecord, TableChange } from './log/records.ts';
+import { decodeOperation, encodeOperation } from './log/record-codec.ts';
+import type {
+  AccountOperation,
+  DatabaseGiven,
+  Operation,
+  SchemaExtended,
+  TableChange,
+} from './operations.ts';
 import { decideAlterTable } from './tables/decide-alter-table.ts';
 import {
   decideCreateDatabase,
@@ -80,7 +86,8 @@ const PROGRESS = {
 };
 
 /** `whole` is the state of all accounts. */
-type Ask = (state: AccountState, whole: CatalogState) => Decision<CatalogRecord>;
+type Decided = AccountOperation | SchemaExtended | DatabaseGiven;
+type Ask = (state: AccountState, whole: CatalogState) => Decision<Decided>;
 
 const database = fc.constantFrom('aaa', 'bbb', '__proto__');
 const table = fc.constantFrom('ttt', 'uuu', 'constructor');
@@ -253,25 +260,28 @@ const request: fc.Arbitrary<Ask> = fc.oneof(
         const staged = new SchemaBuilder(state.tables.get(id)!.schema);
         staged.take(wanted);
         const { additions } = staged;
-        return additions && { v: 1, kind: 'schema-extended', table: id, additions };
+        return additions && { kind: 'schema-extended', table: id, additions };
       },
   ),
 );
 
 const ask = fc.tuple(account, request);
-const isShared = ({ kind }: CatalogRecord) => ['schema-extended', 'database-given'].includes(kind);
+const isShared = (decided: Decided): decided is SchemaExtended | DatabaseGiven =>
+  decided.kind === 'schema-extended' || decided.kind === 'database-given';
 
 /**
  * The records for a list of requests, each decided on the state that the earlier ones have left.
  */
-function recordsOf(asks: readonly (readonly [AccountKey, Ask])[]): CatalogRecord[] {
-  const records: CatalogRecord[] = [];
+function recordsOf(asks: readonly (readonly [AccountKey, Ask])[]): Operation[] {
+  const records: Operation[] = [];
   let state = EMPTY_CATALOG;
   for (const [from, next] of asks) {
     const decision = next(accountState(state, from), state);
     if (decision === undefined || decision instanceof Error) continue;
-    const record = isShared(decision) ? decision : recordOf(from, decision as AccountRecord);
-    records.push(JSON.parse(JSON.stringify(record)) as CatalogRecord);
+    const record = isShared(decision) ? decision : { ...decision, account: from };
+    const stored = decodeOperation(JSON.parse(JSON.stringify(encodeOperation(record))));
+    expect(stored).toEqual(record);
+    records.push(stored);
     state = foldCatalog(state, record);
   }
   return records;
@@ -281,7 +291,7 @@ function jsonOf(state: CatalogState): unknown {
   return JSON.parse(JSON.stringify(catalogModel.snapshot.toJson(state)));
 }
 
-const fold = (records: readonly CatalogRecord[], from = EMPTY_CATALOG) =>
+const fold = (records: readonly Operation[], from = EMPTY_CATALOG) =>
   records.reduce(foldCatalog, from);
 
 describe('foldCatalog()', () => {

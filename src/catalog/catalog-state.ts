@@ -1,9 +1,9 @@
 /**
- * The catalog's immutable state, which fold-catalog.ts builds from records.
+ * The catalog's immutable state, which fold-catalog.ts builds from operations.
  *
  *     accounts  ── key ──► AccountEntry { databases: name ► DatabaseEntry { tables: name ► id } }
  *     tables    ── id ───► TableEntry
- *     tiles     ── id ───► TileIndex, changed together with its table by the same record
+ *     tiles     ── id ───► TileIndex, changed together with its table by the same operation
  *
  * Names are scoped to an account, while IDs are global. An account sees an AccountState, which
  * gives no access to other accounts' names.
@@ -25,6 +25,7 @@ import type { AccountKey, DatabaseEntry, TableEntry } from './tables/entries.ts'
 import type { Erasure } from './tiles/erasures.ts';
 import type { EpochKey } from './tiles/read-set.ts';
 import { type Inserts, NO_INSERTS } from './transactions/inserts.ts';
+import type { TableLock } from './transactions/table-locks.ts';
 
 /** The state shared by all accounts. */
 interface SharedState extends ShardLayout {
@@ -61,9 +62,7 @@ export interface CatalogState extends SharedState {
   readonly accounts: PersistentMap<AccountKey, AccountEntry>;
   /** Whether the catalog has started to use per-account databases. */
   readonly areSeparate: boolean;
-  /**
-   * Releases with a lower RECORDS_FORMAT refuse this state; 0 if it has no mark (format-mark.ts).
-   */
+  /** Releases with a lower format refuse this state; 0 if it has no mark (log/format-mark.ts). */
   readonly markedFormat: number;
   /** Recent mutations, used to deduplicate retries. */
   readonly changes: readonly CompletedMutation[];
@@ -73,6 +72,7 @@ export interface CatalogState extends SharedState {
   /** The accounts that are moving or have moved, to or from this cell. */
   readonly placements: ReadonlyMap<AccountKey, Placement>;
   readonly inserts: Inserts;
+  readonly locks: readonly TableLock[];
 }
 
 export interface CompletedMutation {
@@ -110,6 +110,7 @@ export const EMPTY_CATALOG: CatalogState = {
   erasures: [],
   placements: new Map(),
   inserts: NO_INSERTS,
+  locks: [],
   tables: PersistentMap.empty(),
   tiles: TileIndex.empty,
   shards: 1,
@@ -163,6 +164,7 @@ export function onlyTables(state: CatalogState, tables: readonly TableEntry[]): 
     erasures: [],
     placements: new Map(),
     inserts: { open: state.inserts.open.filter(({ table }) => ids.has(table)), committed: [] },
+    locks: [],
   };
 }
 

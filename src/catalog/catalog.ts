@@ -24,7 +24,8 @@ import type { SharedPolicy, UserEntry } from './accounts/user.ts';
 import type { AccountState, CatalogState } from './catalog-state.ts';
 import type { Decision } from './decision.ts';
 import type { TableTraits } from './kinds/table-traits.ts';
-import type { CatalogRecord, TableChange, TileRecord, Transaction } from './log/records.ts';
+import type { Compatibility } from './log/compatibility.ts';
+import type { Commit, Operation, TableChange } from './operations.ts';
 import type {
   DatabaseEntry,
   MagneticWrites,
@@ -79,8 +80,8 @@ export interface CreateTable extends TableName {
   readonly tags?: readonly Tag[];
 }
 
-export interface StartTableRestore extends CreateTable {
-  /** An unvalidated RestoredDefinition from the client. */
+export interface StageTable extends CreateTable {
+  /** A TableDefinition. It is validated here, because it may come from a client. */
   readonly definition: unknown;
 }
 
@@ -145,7 +146,7 @@ export interface Page<Item> {
   readonly token?: string;
 }
 
-/** How a record changes tiles, generations and objects. */
+/** How an operation changes tiles, generations and objects. */
 export interface TileChanges {
   /** Tiles that were changed, created or removed. */
   readonly touched: readonly TileId[];
@@ -236,9 +237,9 @@ export interface AccountCatalog {
   removeDroppedTable(id: TableId): Promise<void>;
   /** Deletes a table so that it cannot be restored, unless a materialized view reads it. */
   discardTable(id: TableId): Promise<void>;
-  /** Creates a hidden table for the objects of a backup (decide-table-restore.ts). */
-  startTableRestore(request: StartTableRestore): Promise<TableEntry>;
-  completeTableRestore(id: TableId): Promise<void>;
+  /** Creates a table that stays hidden until it is published (tables/decide-staged-table.ts). */
+  stageTable(request: StageTable): Promise<TableEntry>;
+  publishTable(id: TableId): Promise<void>;
   /** The tables of one database, or of all. */
   listTables(database: string | undefined, page: PageRequest): Page<TableEntry>;
 
@@ -287,6 +288,8 @@ export interface Catalog {
   readonly position: LogIndex;
   /** The server's default account (`--account-id`). */
   readonly own: AccountCatalog;
+  /** What the releases of the other members allow this process to do. */
+  readonly compatibility: Compatibility;
   /** Finds an account by its 12-digit ID, or by the `account` of a table. */
   forAccount(account: string): AccountCatalog;
   /** The default account and all others that have state, for background jobs. */
@@ -300,16 +303,16 @@ export interface Catalog {
   extendSchema(table: TableId, additions: SchemaAdditions): Promise<ExtendOutcome>;
 
   /**
-   * Commits a change to a table's tiles (tile-commit.ts). `decide` returns a record for the latest
-   * state, or undefined to change nothing; it may be called several times. A record without a read
-   * set gets one from that state.
+   * Commits a change to a table's tiles (tiles/tile-commit.ts), or a step of a transaction.
+   * `decide` returns an operation for the latest state, or undefined to change nothing; it may be
+   * called several times. An operation on tiles that has no read set gets one from that state.
    *
-   * Resolves with whether the record was committed. If the metadata log does not respond, this
+   * Resolves with whether it was committed. If the metadata log does not respond, this
    * waits until the outcome is known, so a rejection means that nothing changed. With
    * `leavesUnknown` it rejects instead, which is safe only if nothing depends on the outcome.
    */
-  changeTiles(
-    decide: (state: CatalogState) => TileRecord | Transaction<TileRecord> | undefined,
+  commit(
+    decide: (state: CatalogState) => Commit | undefined,
     options?: { readonly leavesUnknown?: boolean },
   ): Promise<boolean>;
 
@@ -319,8 +322,8 @@ export interface Catalog {
   recordErasure(progress: ErasureProgress): Promise<void>;
 
   /**
-   * Makes the releases with a lower RECORDS_FORMAT refuse the metadata. Resolves with false if that
-   * is so already, or if this format has no mark.
+   * Makes the releases with a lower format refuse the metadata. Resolves with false if that is so
+   * already, or if this format has no mark.
    */
   markFormat(format: number): Promise<boolean>;
 
@@ -328,7 +331,7 @@ export interface Catalog {
   fixShards(shards: number): Promise<number>;
   /**
    * Raises the number of shards to this total, unless it is at least that already, and returns the
-   * number that applies. All members must support SNAPSHOT_10_FORMAT.
+   * number that applies. The feature `added-shards` must be allowed.
    */
   addShards(total: number): Promise<number>;
   /** Records that a member owns the shard. The member must already have opened the shard's WAL. */
@@ -338,8 +341,8 @@ export interface Catalog {
    * nothing if there are none, or if that account is the default one.
    */
   migrateSharedDatabases(served: readonly string[]): Promise<void>;
-  /** Appends a record even if its account is fenced, which only a move may do. */
-  changeForMove(decide: (state: CatalogState) => Decision<CatalogRecord>): Promise<CatalogState>;
+  /** Appends an operation even if its account is fenced, which only a move may do. */
+  changeForMove(decide: (state: CatalogState) => Decision<Operation>): Promise<CatalogState>;
   /** Resolves when this process knows every change that any process recorded before the call. */
   catchUp(): Promise<void>;
 

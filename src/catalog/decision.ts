@@ -1,5 +1,8 @@
 /** The result type of the functions in decide-*.ts. */
-import type { AccountRecord, CatalogRecord } from './log/records.ts';
+import type { AccountOperation, Operation } from './operations.ts';
 
-/** The record to append, an error that rejects the request, or undefined for a no-op. */
-export type Decision<Record extends CatalogRecord = AccountRecord> = Record | Error | undefined;
+/** The operation to append, an error that rejects the request, or undefined for a no-op. */
+export type Decision<Decided extends Operation | AccountOperation = AccountOperation> =
+  | Decided
+  | Error
+  | undefined;

@@ -1,4 +1,4 @@
-/** Applies records to the state of one account: databases, tables, tags and so on. */
+/** Applies operations to the state of one account: databases, tables, tags and so on. */
 import { assert, assertDefined, assertNever } from '../base/assert.ts';
 import type { DatabaseId, TableId, TileId } from '../base/brand.ts';
 import { PersistentMap } from '../base/collections/persistent-map.ts';
@@ -8,15 +8,15 @@ import { foldBatchLoads } from './accounts/fold-batch-loads.ts';
 import { foldScheduledQueries, scheduledQueryOf } from './accounts/fold-scheduled-queries.ts';
 import { type AccountState, databaseOf, tableOf, withTable } from './catalog-state.ts';
 import type {
-  AccountRecord,
+  AccountOperation,
   DatabaseCreated,
   TableAltered,
   TableCreated,
-  TableRestoreStarted,
+  TableStaged,
   TableUpdated,
   TagsChanged,
   ViewCreated,
-} from './log/records.ts';
+} from './operations.ts';
 import type { DatabaseEntry, TableEntry } from './tables/entries.ts';
 import { TableSchema } from './tables/table-schema.ts';
 import { tagsOf, withTags } from './tables/tags.ts';
@@ -25,71 +25,71 @@ import { pendingBins } from './views/materialized-views.ts';
 import { downsampledSchema, storedSchema } from './views/view.ts';
 import { dependenciesOf } from './views/view-dependencies.ts';
 
-export function changedAccount(state: AccountState, record: AccountRecord): AccountState {
-  switch (record.kind) {
+export function changedAccount(state: AccountState, operation: AccountOperation): AccountState {
+  switch (operation.kind) {
     case 'database-created':
-      return createDatabase(state, record);
+      return createDatabase(state, operation);
     case 'database-updated': {
-      const { retention: before, ...database } = databaseOf(state, record.id);
-      const { kmsKeyArn, retention = before, atMs: updatedMs } = record;
+      const { retention: before, ...database } = databaseOf(state, operation.id);
+      const { kmsKeyArn, retention = before, atMs: updatedMs } = operation;
       const changes = { kmsKeyArn, updatedMs, ...(retention && { retention }) };
       return withDatabase(state, { ...database, ...changes });
     }
     case 'database-deleted':
-      return deleteDatabase(state, record.id);
+      return deleteDatabase(state, operation.id);
     case 'table-created':
-      return createTable(state, record);
+      return createTable(state, operation);
     case 'view-created':
-      return createView(state, record);
-    case 'table-restore-started':
-      return startRestore(state, record);
+      return createView(state, operation);
+    case 'table-staged':
+      return stageTable(state, operation);
     case 'table-updated':
       return withTable(
         state,
-        updatedTable(extendedView(tableOf(state, record.id), record), record),
+        updatedTable(extendedView(tableOf(state, operation.id), operation), operation),
       );
     case 'table-altered':
-      return alterTable(state, record);
+      return alterTable(state, operation);
     case 'table-deleted':
-      return deleteTable(state, record.id);
+      return deleteTable(state, operation.id);
     case 'table-dropped': {
       const table = {
-        ...withDependencies(state, tableOf(state, record.id)),
-        droppedMs: record.atMs,
+        ...withDependencies(state, tableOf(state, operation.id)),
+        droppedMs: operation.atMs,
       };
       return withTable(withoutTableName(state, table), table);
     }
-    case 'table-restored': {
-      const { droppedMs, isRestoring, ...table } = tableOf(state, record.id);
+    case 'table-published': {
+      const { droppedMs, isRestoring, ...table } = tableOf(state, operation.id);
       return withTableName(withTable(state, table), table.id);
     }
     case 'tags-changed':
-      return changeTags(state, record);
+      return changeTags(state, operation);
     case 'account-changed':
-      return { ...state, settings: record.settings };
+      return { ...state, settings: operation.settings };
     case 'user-changed':
-      return { ...state, users: state.users.with(record.user.name, record.user) };
+      return { ...state, users: state.users.with(operation.user.name, operation.user) };
     case 'user-deleted':
-      return { ...state, users: state.users.without(record.name) };
+      return { ...state, users: state.users.without(operation.name) };
     case 'scheduled-query-created':
     case 'scheduled-query-switched':
     case 'scheduled-query-ran':
     case 'scheduled-query-deleted':
       return {
         ...state,
-        scheduledQueries: foldScheduledQueries(state.scheduledQueries, record),
+        scheduledQueries: foldScheduledQueries(state.scheduledQueries, operation),
       };
     case 'batch-load-created':
     case 'batch-load-moved':
     case 'batch-load-forgotten':
-      return { ...state, batchLoads: foldBatchLoads(state.batchLoads, record) };
+      return { ...state, batchLoads: foldBatchLoads(state.batchLoads, operation) };
     default:
-      return assertNever(record, 'record of an account');
+      return assertNever(operation, 'record of an account');
   }
 }
 
-function createDatabase(state: AccountState, record: DatabaseCreated): AccountState {
-  const { id, name, kmsKeyArn, atMs } = record;
+function createDatabase(state: AccountState, operation: DatabaseCreated): AccountState {
+  const { id, name, kmsKeyArn, atMs } = operation;
   assert(id >= state.next.database, `database id ${id} is given twice`);
   assert(!state.databases.has(name), `database ${name} exists`);
   const database: DatabaseEntry = {
@@ -98,8 +98,8 @@ function createDatabase(state: AccountState, record: DatabaseCreated): AccountSt
     kmsKeyArn,
     createdMs: atMs,
     updatedMs: atMs,
-    tags: tagsOf(record.tags),
-    ...(record.retention && { retention: record.retention }),
+    tags: tagsOf(operation.tags),
+    ...(operation.retention && { retention: operation.retention }),
     tables: PersistentMap.empty(),
   };
   return {
@@ -119,9 +119,9 @@ function deleteDatabase(state: AccountState, id: DatabaseId): AccountState {
   };
 }
 
-function createTable(state: AccountState, record: TableCreated): AccountState {
-  const { id, name, tile, atMs } = record;
-  const database = databaseOf(state, record.database);
+function createTable(state: AccountState, operation: TableCreated): AccountState {
+  const { id, name, tile, atMs } = operation;
+  const database = databaseOf(state, operation.database);
   assert(id >= state.next.table, `table id ${id} is given twice`);
   assert(tile >= state.next.tile, `tile id ${tile} is given twice`);
   assert(!database.tables.has(name), `table ${database.name}.${name} exists`);
@@ -130,12 +130,12 @@ function createTable(state: AccountState, record: TableCreated): AccountState {
     account: state.account,
     name,
     database: database.name,
-    retention: record.retention,
-    magneticWrites: record.magneticWrites,
-    partitionKey: record.partitionKey,
+    retention: operation.retention,
+    magneticWrites: operation.magneticWrites,
+    partitionKey: operation.partitionKey,
     createdMs: atMs,
     updatedMs: atMs,
-    tags: tagsOf(record.tags),
+    tags: tagsOf(operation.tags),
     schema: TableSchema.empty,
     expired: [],
   };
@@ -147,9 +147,9 @@ function createTable(state: AccountState, record: TableCreated): AccountState {
   };
 }
 
-function createView(state: AccountState, record: ViewCreated): AccountState {
-  const { id, tile, view, comment, materialization } = record;
-  const created = createTable(state, { ...record, kind: 'table-created' });
+function createView(state: AccountState, operation: ViewCreated): AccountState {
+  const { id, tile, view, comment, materialization } = operation;
+  const created = createTable(state, { ...operation, kind: 'table-created' });
   const tiles = state.tiles.withTree(id, emptyTree([null], { table: id, first: tile }));
   const schema = materialization?.isDownsampled ? downsampledSchema() : storedSchema(view);
   const entry = { ...tableOf(created, id), view, comment, schema };
@@ -157,13 +157,13 @@ function createView(state: AccountState, record: ViewCreated): AccountState {
   const source = tableOf(state, materialization.source);
   const dependents = [...(source.dependents ?? []), id];
   const linked = withTable({ ...created, tiles }, { ...source, dependents });
-  return withTable(linked, { ...entry, materialization, expired: record.expired });
+  return withTable(linked, { ...entry, materialization, expired: operation.expired });
 }
 
-function startRestore(state: AccountState, record: TableRestoreStarted): AccountState {
-  const { id, tile, definition, expiresMs } = record;
+function stageTable(state: AccountState, operation: TableStaged): AccountState {
+  const { id, tile, definition, expiresMs } = operation;
   const { createdMs, updatedMs, comment, cuts } = definition;
-  const created = createTable(state, { ...record, kind: 'table-created' });
+  const created = createTable(state, { ...operation, kind: 'table-created' });
   const table: TableEntry = {
     ...tableOf(created, id),
     createdMs,
@@ -197,9 +197,9 @@ function extendedView(table: TableEntry, { extended }: TableUpdated): TableEntry
   return { ...table, view, schema, materialization };
 }
 
-function updatedTable(table: TableEntry, record: TableUpdated): TableEntry {
+function updatedTable(table: TableEntry, operation: TableUpdated): TableEntry {
   const { materialization, expired } = table;
-  const { revived } = record;
+  const { revived } = operation;
   return {
     ...table,
     ...(revived &&
@@ -207,12 +207,12 @@ function updatedTable(table: TableEntry, record: TableUpdated): TableEntry {
         materialization: withStale(materialization, revived),
         expired: expired && withoutAll(expired, revived),
       }),
-    ...(record.comment !== undefined && { comment: record.comment || undefined }),
-    ...(record.traits && { schema: table.schema.withTraits(record.traits) }),
-    retention: record.retention ?? table.retention,
-    magneticWrites: record.magneticWrites ?? table.magneticWrites,
-    partitionKey: record.partitionKey ?? table.partitionKey,
-    updatedMs: record.atMs,
+    ...(operation.comment !== undefined && { comment: operation.comment || undefined }),
+    ...(operation.traits && { schema: table.schema.withTraits(operation.traits) }),
+    retention: operation.retention ?? table.retention,
+    magneticWrites: operation.magneticWrites ?? table.magneticWrites,
+    partitionKey: operation.partitionKey ?? table.partitionKey,
+    updatedMs: operation.atMs,
   };
 }
 
@@ -275,20 +275,20 @@ function withTableName(state: AccountState, id: TableId): AccountState {
   return withDatabase(state, { ...database, tables: database.tables.with(name, id) });
 }
 
-function changeTags(state: AccountState, record: TagsChanged): AccountState {
-  const { resource } = record;
+function changeTags(state: AccountState, operation: TagsChanged): AccountState {
+  const { resource } = operation;
   if (resource.kind === 'database') {
     const database = databaseOf(state, resource.id);
-    return withDatabase(state, { ...database, tags: withTags(database.tags, record) });
+    return withDatabase(state, { ...database, tags: withTags(database.tags, operation) });
   }
   if (resource.kind === 'scheduled-query') {
     const { scheduledQueries: queries } = state;
     const query = scheduledQueryOf(queries, resource.id);
-    const tagged = { ...query, tags: withTags(query.tags, record) };
+    const tagged = { ...query, tags: withTags(query.tags, operation) };
     return { ...state, scheduledQueries: queries.with(query.id, tagged) };
   }
   const table = tableOf(state, resource.id);
-  return withTable(state, { ...table, tags: withTags(table.tags, record) });
+  return withTable(state, { ...table, tags: withTags(table.tags, operation) });
 }
 
 function withDatabase(state: AccountState, database: DatabaseEntry): AccountState {

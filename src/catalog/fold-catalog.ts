@@ -1,9 +1,9 @@
 /**
- * Applies a record to the catalog's state. This is a pure function, so a snapshot plus the records
- * after it give the same state in every process.
+ * Applies an operation to the catalog's state. This is a pure function, so a snapshot plus the
+ * operations after it give the same state in every process.
  *
- * It throws if the record does not apply: CommitConflict if its read set is stale, and any other
- * error for a bug. The metadata log then does not append the record, or skips it.
+ * It throws if the operation does not apply: CommitConflict if its read set is stale, and any other
+ * error for a bug. The metadata log then does not append its record, or skips it.
  */
 
 import { assert } from '../base/assert.ts';
@@ -21,39 +21,43 @@ import {
 } from './catalog-state.ts';
 import { changedAccount } from './fold-account.ts';
 import { withMark } from './log/format-mark.ts';
-import {
-  type AccountRecord,
-  type CatalogRecord,
-  type DatabaseGiven,
-  type RowsChanged,
-  type TileSealedRecord,
-  TRANSACTION_FORMAT,
-} from './log/records.ts';
+import type {
+  DatabaseGiven,
+  MutationCommitted,
+  OfAccount,
+  Operation,
+  TileSealed,
+} from './operations.ts';
 import { type AccountKey, type DatabaseEntry, OWN_ACCOUNT } from './tables/entries.ts';
 import { withProgress, withRequest } from './tiles/erasures.ts';
 import { foldTiles } from './tiles/fold-tiles.ts';
 import type { EpochKey } from './tiles/read-set.ts';
 import { checkReadSet } from './tiles/tile-commit.ts';
-import { withInsertStep, withoutInsertsInto, withSealedRows } from './transactions/inserts.ts';
+import { foldTransactions, withoutTransactionsOn } from './transactions/fold-transactions.ts';
+import { withSealedRows } from './transactions/inserts.ts';
 import { foldExpiry } from './views/fold-expiry.ts';
-import { foldViews } from './views/fold-views.ts';
+import { foldRefreshes, foldViews } from './views/fold-views.ts';
 
-export function foldCatalog(state: CatalogState, record: CatalogRecord): CatalogState {
-  switch (record.kind) {
+export function foldCatalog(state: CatalogState, operation: Operation): CatalogState {
+  switch (operation.kind) {
     case 'schema-extended': {
-      const table = tableOf(state, record.table);
-      return withTable(state, { ...table, schema: table.schema.extended(record.additions) });
+      const table = tableOf(state, operation.table);
+      return withTable(state, { ...table, schema: table.schema.extended(operation.additions) });
     }
     case 'shards-fixed':
-      return { ...state, shards: record.shards };
+      return { ...state, shards: operation.shards };
     case 'shards-added': {
-      assert(record.shards > state.shards, `there are ${state.shards} shards already`);
+      assert(operation.shards > state.shards, `there are ${state.shards} shards already`);
       const earlier = { belowTile: state.next.tile, shards: state.shards };
-      return { ...state, shards: record.shards, earlierShards: [...state.earlierShards, earlier] };
+      return {
+        ...state,
+        shards: operation.shards,
+        earlierShards: [...state.earlierShards, earlier],
+      };
     }
     case 'shard-owned': {
-      const owners = new Map(state.owners).set(record.shard, record.owner);
-      return withEpoch({ ...state, owners }, `shard ${record.shard}`, record.epoch);
+      const owners = new Map(state.owners).set(operation.shard, operation.owner);
+      return withEpoch({ ...state, owners }, `shard ${operation.shard}`, operation.epoch);
     }
     case 'generation-opened':
     case 'generation-frozen':
@@ -62,99 +66,114 @@ export function foldCatalog(state: CatalogState, record: CatalogRecord): Catalog
     case 'tiles-merged':
     case 'tiles-offloaded':
     case 'manifest-inlined':
-      checkReadSet(state, record);
-      return foldTiles(state, record);
+    case 'objects-added':
+      checkReadSet(state, operation);
+      return foldTiles(state, operation);
     case 'manifest-dropped':
-      checkReadSet(state, record);
-      return foldExpiry(foldTiles(state, record), record);
+      checkReadSet(state, operation);
+      return foldExpiry(foldTiles(state, operation), operation);
     case 'tile-sealed': {
-      checkReadSet(state, record);
-      const sealed = withSealedInserts(foldTiles(state, record), record);
-      return withImports(foldExpiry(foldViews(sealed, record), record), record);
+      checkReadSet(state, operation);
+      const sealed = withSealedInserts(foldTiles(state, operation), operation);
+      return withReplacingLoads(foldExpiry(foldViews(sealed, operation), operation), operation);
     }
-    case 'rows-changed': {
-      checkReadSet(state, record);
-      const changed = foldViews(foldTiles(state, record), record);
-      return withBookkeeping(withSchemaChange(withImports(changed, record), record), record);
+    case 'mutation-committed': {
+      checkReadSet(state, operation);
+      const changed = foldViews(foldTiles(state, operation), operation);
+      return withCompletion(withEffect(withUndoneImport(changed, operation), operation), operation);
     }
-    case 'transaction':
-      return record.records.reduce(foldCatalog, withMark(state, TRANSACTION_FORMAT));
+    case 'insert-opened':
+    case 'table-locked':
+      return foldTransactions(state, operation);
+    case 'transaction-ended':
+      checkReadSet(state, operation);
+      return foldTransactions(foldViews(state, operation), operation);
+    case 'refresh-started':
+    case 'refresh-failed':
+    case 'bins-reopened':
+      return foldRefreshes(state, operation);
+    case 'commits-fenced':
+      return withEpoch(state, `table ${operation.table}`, operation.epoch);
+    case 'erasure-progressed':
+      return { ...state, erasures: withProgress(state.erasures, operation.progress) };
+    case 'batch':
+      return operation.operations.reduce(foldCatalog, state);
     case 'format-marked':
-      return withMark(state, record.v);
-    case 'of-account':
-      return foldAccount(state, record.account, record.record);
+      return withMark(state, operation.format);
     case 'account-moved':
-      return moveAccount(state, record.to);
+      return moveAccount(state, operation.to);
     case 'account-placed':
-      return foldPlaced(state, record);
+      return foldPlaced(state, operation);
     case 'account-received':
-      return foldReceived(state, record);
+      return foldReceived(state, operation);
     case 'database-given':
-      return giveDatabase(state, record);
+      return giveDatabase(state, operation);
     default:
-      return foldAccount(state, OWN_ACCOUNT, record);
+      return foldAccount(state, operation);
   }
 }
 
-function withSealedInserts(state: CatalogState, { read, changed }: TileSealedRecord): CatalogState {
+function withSealedInserts(state: CatalogState, { read, changed }: TileSealed): CatalogState {
   if (state.inserts.open.length === 0 || read === undefined || changed === undefined) return state;
   return { ...state, inserts: withSealedRows(state.inserts, read.table, changed) };
 }
 
-/** Notes in the table's entry that imports have replaced rows, or that one has been undone. */
-function withImports(state: CatalogState, record: TileSealedRecord | RowsChanged): CatalogState {
-  const table = record.read && state.tables.get(record.read.table);
-  if (table === undefined) return state;
-  if (record.kind === 'rows-changed') {
-    if (record.insertStep !== undefined) return state;
-    if (record.restoredRows !== undefined)
-      return withTable(state, { ...table, hasUndoneImport: true });
-    // After a DELETE, a column without values may have some that UNDELETE has to restore.
-    const { hasUndoneImport, ...rest } = table;
-    return hasUndoneImport ? withTable(state, rest) : state;
-  }
-  if (record.replacing === undefined) return state;
+/** Notes in the table's entry that imports have replaced rows. */
+function withReplacingLoads(state: CatalogState, { read, replacing }: TileSealed): CatalogState {
+  const table = read && state.tables.get(read.table);
+  if (table === undefined || replacing === undefined) return state;
   const loads = new Map(table.replacingLoads);
-  for (const load of record.replacing.loads)
-    loads.set(load, loads.get(load) ?? record.replacing.atMs);
+  for (const load of replacing.loads) loads.set(load, loads.get(load) ?? replacing.atMs);
   return withTable(state, { ...table, replacingLoads: [...loads].slice(-REPLACING_LOADS_MAX) });
 }
 
-function withSchemaChange(
+/** Notes in the table's entry whether its latest mutation has undone an import. */
+function withUndoneImport(
   state: CatalogState,
-  { droppedMeasure, typeChange }: RowsChanged,
+  { read, restoredRows }: MutationCommitted,
 ): CatalogState {
-  if (typeChange !== undefined) {
-    const table = tableOf(state, typeChange.table);
-    const hot = state.tiles.resident(table.id).flatMap(generationsOf);
-    assert(hot.length === 0, 'no generation can have values of the old type');
-    return withTable(state, { ...table, schema: table.schema.retyped(typeChange) });
-  }
-  if (droppedMeasure === undefined) return state;
-  const table = tableOf(state, droppedMeasure.table);
-  return withTable(state, { ...table, schema: table.schema.withoutMeasure(droppedMeasure.name) });
+  const table = read && state.tables.get(read.table);
+  if (table === undefined) return state;
+  if (restoredRows !== undefined) return withTable(state, { ...table, hasUndoneImport: true });
+  // After a DELETE, a column without values may have some that UNDELETE has to restore.
+  const { hasUndoneImport, ...rest } = table;
+  return hasUndoneImport ? withTable(state, rest) : state;
 }
 
-function withBookkeeping(state: CatalogState, record: RowsChanged): CatalogState {
-  const { id, rows, atMs, mutationId, restoredRows, purged, fence, erasure } = record;
-  let { changes, erasures } = state;
-  if (id !== undefined || purged !== undefined) {
-    const done = {
-      rows,
-      atMs,
-      ...(id && { id }),
-      ...(purged && { purged }),
-      ...(mutationId && { mutationId }),
-      ...(restoredRows && { restoredRows }),
-    };
-    changes = [...changes, done].slice(-CHANGES_REMEMBERED_MAX);
+/** The effect of a refresh is applied together with the other changes of views. */
+function withEffect(state: CatalogState, { effect, atMs }: MutationCommitted): CatalogState {
+  switch (effect?.kind) {
+    case 'erasure':
+      return { ...state, erasures: withRequest(state.erasures, effect.table, atMs) };
+    case 'type-changed': {
+      const table = tableOf(state, effect.change.table);
+      const hot = state.tiles.resident(table.id).flatMap(generationsOf);
+      assert(hot.length === 0, 'no generation can have values of the old type');
+      return withTable(state, { ...table, schema: table.schema.retyped(effect.change) });
+    }
+    case 'measure-dropped': {
+      const table = tableOf(state, effect.table);
+      return withTable(state, { ...table, schema: table.schema.withoutMeasure(effect.name) });
+    }
+    default:
+      return state;
   }
-  if (purged !== undefined) erasures = withRequest(erasures, purged, atMs);
-  if (erasure !== undefined) erasures = withProgress(erasures, erasure);
-  const { insertStep } = record;
-  const inserts = insertStep ? withInsertStep(state.inserts, insertStep) : state.inserts;
-  const after = { ...state, changes, erasures, inserts };
-  return fence === undefined ? after : withEpoch(after, `table ${fence.table}`, fence.epoch);
+}
+
+/** Remembers a mutation if it may be retried, or if UNDELETE has to know that it has erased rows. */
+function withCompletion(state: CatalogState, mutation: MutationCommitted): CatalogState {
+  const { key, rows, atMs, mutationId, restoredRows, effect } = mutation;
+  const purged = effect?.kind === 'erasure' ? effect.table : undefined;
+  if (key === undefined && purged === undefined) return state;
+  const done = {
+    rows,
+    atMs,
+    ...(key && { id: key }),
+    ...(purged && { purged }),
+    ...(mutationId && { mutationId }),
+    ...(restoredRows && { restoredRows }),
+  };
+  return { ...state, changes: [...state.changes, done].slice(-CHANGES_REMEMBERED_MAX) };
 }
 
 function withEpoch(state: CatalogState, key: EpochKey, epoch: number | undefined): CatalogState {
@@ -164,19 +183,14 @@ function withEpoch(state: CatalogState, key: EpochKey, epoch: number | undefined
   return { ...state, epochs };
 }
 
-function foldAccount(
-  state: CatalogState,
-  account: AccountKey,
-  record: AccountRecord,
-): CatalogState {
-  const after = changedAccount(accountState(state, account), record);
+function foldAccount(state: CatalogState, operation: OfAccount): CatalogState {
+  const after = changedAccount(accountState(state, operation.account), operation);
   const { tables, tiles, shards, owners, next } = after;
-  const isSeparate = record.kind === 'database-created' && record.isSeparate === true;
+  const isSeparate = operation.kind === 'database-created' && operation.isSeparate === true;
   const areSeparate = state.areSeparate || isSeparate;
   const folded = withAccount({ ...state, areSeparate, tables, tiles, shards, owners, next }, after);
-  if (record.kind !== 'table-deleted') return folded;
-  const inserts = withoutInsertsInto(folded.inserts, record.id);
-  return withEpoch({ ...folded, inserts }, `table ${record.id}`, undefined);
+  if (operation.kind !== 'table-deleted') return folded;
+  return withEpoch(withoutTransactionsOn(folded, operation.id), `table ${operation.id}`, undefined);
 }
 
 /** Transfers all state of the default account to another account, which must have none. */

@@ -49,7 +49,7 @@ import type {
   FinishedRun,
   Page,
   PageRequest,
-  StartTableRestore,
+  StageTable,
   TableName,
   UpdateDatabase,
   UpdateTable,
@@ -66,16 +66,10 @@ import {
   listTables,
   listTags,
 } from './list.ts';
-import { needsVersion2 } from './log/record-versions.ts';
-import type { AccountRecord, CatalogRecord } from './log/records.ts';
-import {
-  EXPIRY_FORMAT,
-  METRICS_FORMAT,
-  type SingleRecord,
-  TRANSACTION_FORMAT,
-  transactionOf,
-} from './log/records.ts';
+import type { Compatibility } from './log/compatibility.ts';
+import { featureNeededBy } from './log/record-versions.ts';
 import { missingDatabase, missingResource } from './missing.ts';
+import { batchOf, type Operation } from './operations.ts';
 import { decideAlterTable } from './tables/decide-alter-table.ts';
 import {
   decideCreateDatabase,
@@ -84,6 +78,7 @@ import {
   decideGiveDatabase,
   decideUpdateDatabase,
 } from './tables/decide-database.ts';
+import { decidePublishTable, decideStageTable } from './tables/decide-staged-table.ts';
 import {
   decideCreateTable,
   decideDeleteTable,
@@ -92,16 +87,14 @@ import {
   decideUpdateTable,
   requireTable,
 } from './tables/decide-table.ts';
-import { decideCompleteRestore, decideStartRestore } from './tables/decide-table-restore.ts';
 import { decideTags, resolveArn } from './tables/decide-tags.ts';
-import {
-  type AccountKey,
-  type DatabaseEntry,
-  OWN_ACCOUNT,
-  type Retention,
-  type TableEntry,
-  type Tag,
-  type Tags,
+import type {
+  AccountKey,
+  DatabaseEntry,
+  Retention,
+  TableEntry,
+  Tag,
+  Tags,
 } from './tables/entries.ts';
 import { kmsKeyArn } from './tables/kms-key.ts';
 import { type DescribedMetric, descriptionComments } from './tables/metric-descriptions.ts';
@@ -114,13 +107,10 @@ export interface FoldedAccountOptions {
   readonly clock: Clock;
   /** Whether tables are soft-deleted, so that they can be restored for a while. */
   readonly keepsTables: () => boolean;
-  /** Returns the members that cannot read records of version 2. */
-  readonly olderMembers: (format: number) => readonly string[];
+  readonly compatibility: Compatibility;
   readonly state: () => CatalogState;
   readonly position: () => LogIndex;
-  readonly change: (
-    decide: (state: CatalogState) => Decision<CatalogRecord>,
-  ) => Promise<CatalogState>;
+  readonly change: (decide: (state: CatalogState) => Decision<Operation>) => Promise<CatalogState>;
 }
 
 export class FoldedAccount implements AccountCatalog {
@@ -231,18 +221,18 @@ export class FoldedAccount implements AccountCatalog {
   }
 
   async describeMetrics(name: TableName, metrics: readonly DescribedMetric[]): Promise<void> {
-    const decide = (state: CatalogState): Decision<CatalogRecord> => {
+    const decide = (state: CatalogState): Decision<Operation> => {
       const table = findTable(this.#accountStateIn(state), name);
       const comments = table && !table.view ? descriptionComments(table.schema, metrics) : [];
       if (table === undefined || comments.length === 0) return undefined;
       const additions = { measures: [], attributes: [], comments };
-      return { v: 1, kind: 'schema-extended', table: table.id, additions };
+      return { kind: 'schema-extended', table: table.id, additions };
     };
     while (decide(this.#options.state()) !== undefined) await this.#options.change(decide);
   }
 
   async setUnusedNames(name: TableName, counts: NameCounts): Promise<void> {
-    if (this.#options.olderMembers(METRICS_FORMAT).length > 0) return;
+    if (!this.#options.compatibility.allows('unused-names')) return;
     const comment = unusedNamesComment(counts);
     for (const each of [markersOf(name), name]) {
       await this.#options.change((state) => {
@@ -250,7 +240,7 @@ export class FoldedAccount implements AccountCatalog {
         if (table === undefined || table.schema.commentOn(comment[0]) === comment[1])
           return undefined;
         const additions = { measures: [], attributes: [], comments: [comment] };
-        return { v: 1, kind: 'schema-extended', table: table.id, additions };
+        return { kind: 'schema-extended', table: table.id, additions };
       });
     }
   }
@@ -263,18 +253,18 @@ export class FoldedAccount implements AccountCatalog {
     await this.#change((state) => decideDiscardTable(state, id));
   }
 
-  async startTableRestore(request: StartTableRestore): Promise<TableEntry> {
+  async stageTable(request: StageTable): Promise<TableEntry> {
     const nowMs = this.#nowMs;
     let id = this.state.next.table;
     const state = await this.#change((state) => {
       id = state.next.table;
-      return decideStartRestore(state, request, nowMs);
+      return decideStageTable(state, request, nowMs);
     });
     return assertDefined(state.tables.get(id), 'the new table');
   }
 
-  async completeTableRestore(id: TableId): Promise<void> {
-    await this.#change((state) => decideCompleteRestore(state, id));
+  async publishTable(id: TableId): Promise<void> {
+    await this.#change((state) => decidePublishTable(state, id));
   }
 
   listTables(database: string | undefined, page: PageRequest): Page<TableEntry> {
@@ -353,7 +343,7 @@ export class FoldedAccount implements AccountCatalog {
 
   async forgetBatchLoad(id: string): Promise<void> {
     await this.#change(({ batchLoads }) =>
-      batchLoads.has(id) ? { v: 1, kind: 'batch-load-forgotten', id } : undefined,
+      batchLoads.has(id) ? { kind: 'batch-load-forgotten', id } : undefined,
     );
   }
 
@@ -381,7 +371,7 @@ export class FoldedAccount implements AccountCatalog {
     const nowMs = this.#nowMs;
     const state = await this.#change(({ settings: current }) => {
       const settings = updatedSettings(current, update, nowMs);
-      return settings instanceof Error ? settings : { v: 1, kind: 'account-changed', settings };
+      return settings instanceof Error ? settings : { kind: 'account-changed', settings };
     });
     return state.settings;
   }
@@ -390,8 +380,8 @@ export class FoldedAccount implements AccountCatalog {
     await this.#change((state) => {
       const user = decide(state.users.get(name), state);
       if (user instanceof Error) return user;
-      if (user !== 'deleted') return { v: 1, kind: 'user-changed', user };
-      return state.users.has(name) ? { v: 1, kind: 'user-deleted', name } : undefined;
+      if (user !== 'deleted') return { kind: 'user-changed', user };
+      return state.users.has(name) ? { kind: 'user-deleted', name } : undefined;
     });
   }
 
@@ -399,7 +389,7 @@ export class FoldedAccount implements AccountCatalog {
     await this.#change((state) => {
       const policies = decide(state.settings.policies ?? [], state);
       if (policies instanceof Error) return policies;
-      return { v: 1, kind: 'account-changed', settings: { ...state.settings, policies } };
+      return { kind: 'account-changed', settings: { ...state.settings, policies } };
     });
   }
 
@@ -408,7 +398,7 @@ export class FoldedAccount implements AccountCatalog {
     await this.#change(({ settings }) => {
       const views = withView(settings.views ?? [], { ...view, changedMs });
       if (views instanceof Error) return views;
-      return { v: 1, kind: 'account-changed', settings: { ...settings, views } };
+      return { kind: 'account-changed', settings: { ...settings, views } };
     });
   }
 
@@ -417,7 +407,7 @@ export class FoldedAccount implements AccountCatalog {
       const before = settings.views ?? [];
       const views = withoutView(before, view);
       if (views.length === before.length) return undefined;
-      return { v: 1, kind: 'account-changed', settings: { ...settings, views } };
+      return { kind: 'account-changed', settings: { ...settings, views } };
     });
   }
 
@@ -429,38 +419,34 @@ export class FoldedAccount implements AccountCatalog {
     return accountState(state, this.#options.keyOf(state, this.accountId));
   }
 
-  /** Commits a record together with that of its marker table, or first if 0.5.0 has to read them. */
+  /** Commits an operation together with that of its marker table, or first without batches. */
   async #change(decide: (state: AccountState) => Decision): Promise<AccountState> {
-    const { change, olderMembers } = this.#options;
+    const { change, compatibility } = this.#options;
     const atMs = this.#nowMs;
     let second: typeof decide | undefined;
     const changed = await change((catalogState) => {
       second = undefined;
       const before = this.#accountStateIn(catalogState);
-      const record = this.#withVersion(decide(before));
-      if (record === undefined || record instanceof Error) return record;
+      const operation = decide(before);
+      if (operation === undefined || operation instanceof Error) return operation;
+      const feature = featureNeededBy(operation);
+      const refusal = feature && compatibility.refusalOf(feature);
+      if (refusal !== undefined) return refusal;
+      const { account } = before;
       const markers = decideMarkers({
-        record,
+        operation,
         before,
-        after: () => changedAccount(before, record),
+        after: () => changedAccount(before, operation),
         atMs,
       });
-      if (markers && olderMembers(TRANSACTION_FORMAT).length === 0)
-        return transactionOf([record, markers].map((each) => recordOf(before.account, each)));
-      if (markers) second = (state) => decideMarkers({ record, before, after: () => state, atMs });
-      return recordOf(before.account, record);
+      if (markers && compatibility.allows('batches'))
+        return batchOf([operation, markers].map((each) => ({ ...each, account })));
+      if (markers)
+        second = (state) => decideMarkers({ operation, before, after: () => state, atMs });
+      return { ...operation, account };
     });
     if (second !== undefined) await this.#change(second);
     return this.#accountStateIn(changed);
-  }
-
-  #withVersion(decision: Decision): Decision {
-    if (decision === undefined || decision instanceof Error) return decision;
-    if (decision.v === 3 || !needsVersion2(decision)) return decision;
-    const older = this.#options.olderMembers(EXPIRY_FORMAT).join(', ');
-    if (older === '') return { ...decision, v: 2 };
-    const when = 'when all members run this version without --compatible-with';
-    return validation(`The statement can run ${when}. Older: ${older}.`);
   }
 
   /** Deletes a marker table unless its owner exists. */
@@ -475,8 +461,4 @@ export class FoldedAccount implements AccountCatalog {
   #keyArn({ region, kmsKeyId }: Omit<CreateDatabase, 'name'>): string {
     return kmsKeyArn({ region, accountId: this.accountId }, kmsKeyId);
   }
-}
-
-export function recordOf(account: AccountKey, record: AccountRecord): SingleRecord {
-  return account === OWN_ACCOUNT ? record : { v: record.v, kind: 'of-account', account, record };
 }

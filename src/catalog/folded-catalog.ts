@@ -1,9 +1,9 @@
 /**
- * Implements the catalog on the metadata log. Reads use the state folded from all records. A change
+ * Implements the catalog on the metadata log. Reads use the state folded from all operations. A change
  * is validated against this state (decide-*.ts) and appended, and is durable when its promise
  * resolves.
  *
- * The state before the last record is kept too, so that listeners can be given the entry of a
+ * The state before the last operation is kept too, so that listeners can be given the entry of a
  * deleted table.
  */
 
@@ -11,12 +11,7 @@ import type { LogIndex, ShardId, TableId } from '../base/brand.ts';
 import { ServiceError } from '../base/errors.ts';
 import { METADATA_RECORD_BYTES_MAX } from '../base/limits/substrate.ts';
 import type { Clock } from '../host/clock.ts';
-import {
-  type Metadata,
-  MetadataContended,
-  OutcomeUnknown,
-  RecordTooLarge,
-} from '../substrate/metadata/api.ts';
+import { MetadataContended, OutcomeUnknown, RecordTooLarge } from '../substrate/metadata/api.ts';
 import { crossesFence } from './accounts/account-fence.ts';
 import { accountIsMoving } from './accounts/placement.ts';
 import type { AccountCatalog, Catalog, CatalogChange } from './catalog.ts';
@@ -25,15 +20,16 @@ import type { CatalogState } from './catalog-state.ts';
 import type { Decision } from './decision.ts';
 import { foldCatalog } from './fold-catalog.ts';
 import { FoldedAccount } from './folded-account.ts';
-import { lacksMark, markOf } from './log/format-mark.ts';
+import { type Compatibility, compatibilityWith, type MemberFormats } from './log/compatibility.ts';
+import { lacksMark } from './log/format-mark.ts';
+import { type CatalogMetadata, OperationLog } from './log/operation-log.ts';
 import {
-  type CatalogRecord,
-  type RowsChanged,
-  recordsIn,
-  type TileRecord,
-  type Transaction,
-  transactionOf,
-} from './log/records.ts';
+  batchOf,
+  type Commit,
+  type Operation,
+  operationsIn,
+  type TableOperation,
+} from './operations.ts';
 import { type AccountKey, OWN_ACCOUNT, type TableEntry } from './tables/entries.ts';
 import type { ExtendOutcome } from './tables/schema-additions.ts';
 import { SchemaExtender } from './tables/schema-extender.ts';
@@ -44,14 +40,14 @@ import { areEpochsCurrent, CommitConflict, readSetOf, tilesOf } from './tiles/ti
 import { type CommitsSince, RecentCommits } from './transactions/recent-commits.ts';
 
 export interface CatalogOptions {
-  readonly metadata: Metadata<CatalogState, CatalogRecord>;
+  readonly metadata: CatalogMetadata;
   readonly clock: Clock;
   /** The 12-digit ID of the server's default account. */
   readonly accountId: string;
   /** Whether tables are soft-deleted, so that they can be restored for a while. Default: false. */
   readonly keepsTables?: () => boolean;
-  /** Returns the members that cannot read records of version 2; by default there are none. */
-  readonly olderMembers?: (format: number) => readonly string[];
+  /** Returns the members of the cluster. While it returns none, every feature is allowed. */
+  readonly members?: () => MemberFormats | undefined;
 }
 
 export function createCatalog(options: CatalogOptions): Catalog {
@@ -60,10 +56,10 @@ export function createCatalog(options: CatalogOptions): Catalog {
 
 class FoldedCatalog implements Catalog {
   readonly own: AccountCatalog;
-  readonly #metadata: Metadata<CatalogState, CatalogRecord>;
+  readonly compatibility: Compatibility;
+  readonly #log: OperationLog;
   readonly #clock: Clock;
   readonly #keepsTables: () => boolean;
-  readonly #olderMembers: (format: number) => readonly string[];
   readonly #extender: SchemaExtender;
   readonly #recent: RecentCommits;
   readonly #listeners = new Set<(change: CatalogChange) => void>();
@@ -75,10 +71,10 @@ class FoldedCatalog implements Catalog {
   #before: CatalogState;
 
   constructor(options: CatalogOptions) {
-    this.#metadata = options.metadata;
+    this.#log = new OperationLog(options.metadata);
     this.#clock = options.clock;
     this.#keepsTables = options.keepsTables ?? (() => false);
-    this.#olderMembers = options.olderMembers ?? (() => []);
+    this.compatibility = compatibilityWith(options.members ?? (() => undefined), () => this.state);
     this.own = this.#account(options.accountId);
     this.#accounts.set(options.accountId, this.own);
     this.#accounts.set(OWN_ACCOUNT, this.own);
@@ -86,10 +82,10 @@ class FoldedCatalog implements Catalog {
       state: () => this.state,
       change: (decide) => this.#change(decide),
     });
-    this.#before = this.#metadata.state;
+    this.#before = this.#log.state;
     this.#recent = new RecentCommits(this.position);
-    this.#metadata.onChange((state, record, index) => {
-      const changes = recordsIn(record).flatMap((each, at, all) => {
+    this.#log.onChange((state, operation, index) => {
+      const changes = operationsIn(operation).flatMap((each, at, all) => {
         const before = this.#before;
         this.#before = at === all.length - 1 ? state : foldCatalog(before, each);
         this.#recent.add(before, each, index);
@@ -100,11 +96,11 @@ class FoldedCatalog implements Catalog {
   }
 
   get state(): CatalogState {
-    return this.#metadata.state;
+    return this.#log.state;
   }
 
   get position(): LogIndex {
-    return this.#metadata.position;
+    return this.#log.position;
   }
 
   forAccount(accountId: string): AccountCatalog {
@@ -135,25 +131,23 @@ class FoldedCatalog implements Catalog {
     return this.#extender.extend(table, additions);
   }
 
-  async changeTiles(
-    decide: (state: CatalogState) => TileRecord | Transaction<TileRecord> | undefined,
+  async commit(
+    decide: (state: CatalogState) => Commit | undefined,
     { leavesUnknown = false } = {},
   ): Promise<boolean> {
     for (;;) {
       let isDecided = false;
       try {
-        await this.#metadata.change((state) => {
+        await this.#log.change((state) => {
           const decided = decide(state);
-          const parts = decided ? recordsIn(decided).map((each) => withReadSet(state, each)) : [];
-          const record = parts.every((each) => each !== undefined)
-            ? transactionOf(parts)
-            : undefined;
-          if (record !== undefined && crossesFence(state, record))
-            throw parts[0]?.kind === 'rows-changed'
-              ? accountIsMoving()
-              : new CommitConflict('fenced');
-          isDecided = record !== undefined;
-          return record;
+          const parts = decided
+            ? operationsIn(decided).map((each) => withReadSet(state, each))
+            : [];
+          const operation = parts.every((each) => each !== undefined) ? batchOf(parts) : undefined;
+          if (operation !== undefined && crossesFence(state, operation))
+            throw isRoutine(operation) ? new CommitConflict('fenced') : accountIsMoving();
+          isDecided = operation !== undefined;
+          return operation;
         });
         return isDecided;
       } catch (error) {
@@ -167,31 +161,25 @@ class FoldedCatalog implements Catalog {
   async fenceCommits(table: TableId): Promise<void> {
     await this.#change((state) => {
       if (!state.tables.has(table)) return undefined;
-      return {
-        ...this.#noRows(),
-        fence: { table, epoch: this.#nextEpoch(state, `table ${table}`) },
-      };
+      const epoch = this.#nextEpoch(state, `table ${table}`);
+      return { kind: 'commits-fenced', table, epoch, atMs: this.#clock.nowMs() };
     });
   }
 
-  async recordErasure(erasure: ErasureProgress): Promise<void> {
-    await this.#change(() => ({ ...this.#noRows(), erasure }));
-  }
-
-  #noRows(): RowsChanged {
-    return { v: 1, kind: 'rows-changed', rows: 0, atMs: this.#clock.nowMs(), tiles: [] };
+  async recordErasure(progress: ErasureProgress): Promise<void> {
+    await this.#change(() => ({ kind: 'erasure-progressed', progress, atMs: this.#clock.nowMs() }));
   }
 
   /** The position in the log keeps epochs ascending even if an older snapshot has lost them. */
   #nextEpoch({ epochs }: CatalogState, key: EpochKey): number {
-    return Math.max((epochs.get(key) ?? 0) + 1, this.#metadata.position);
+    return Math.max((epochs.get(key) ?? 0) + 1, this.#log.position);
   }
 
   async markFormat(format: number): Promise<boolean> {
     let isNew = false;
     await this.#change((state) => {
       isNew = lacksMark(state, format);
-      return isNew ? markOf(format) : undefined;
+      return isNew ? { kind: 'format-marked', format } : undefined;
     });
     return isNew;
   }
@@ -201,14 +189,14 @@ class FoldedCatalog implements Catalog {
       // The first process sets the number. Afterwards only addShards() changes it, because tiles
       // never move to another shard.
       const isFixed = owners.size > 0 || next.table > 1 || earlierShards.length > 0;
-      return isFixed ? undefined : { v: 1, kind: 'shards-fixed', shards };
+      return isFixed ? undefined : { kind: 'shards-fixed', shards };
     });
     return state.shards;
   }
 
   async addShards(total: number): Promise<number> {
     const state = await this.#change(({ shards }) =>
-      total > shards ? { v: 1, kind: 'shards-added', shards: total } : undefined,
+      total > shards ? { kind: 'shards-added', shards: total } : undefined,
     );
     return state.shards;
   }
@@ -216,7 +204,7 @@ class FoldedCatalog implements Catalog {
   async ownShard(shard: ShardId, owner: string): Promise<void> {
     await this.#change((state) => {
       const epoch = this.#nextEpoch(state, `shard ${shard}`);
-      return { v: 1, kind: 'shard-owned', shard, owner, epoch };
+      return { kind: 'shard-owned', shard, owner, epoch };
     });
   }
 
@@ -224,12 +212,12 @@ class FoldedCatalog implements Catalog {
     const [to, ...others] = new Set(served);
     if (to === undefined || others.length > 0 || to === this.own.accountId) return;
     await this.#change(({ areSeparate, accounts }) =>
-      areSeparate || !accounts.has(OWN_ACCOUNT) ? undefined : { v: 1, kind: 'account-moved', to },
+      areSeparate || !accounts.has(OWN_ACCOUNT) ? undefined : { kind: 'account-moved', to },
     );
   }
 
   async catchUp(): Promise<void> {
-    await this.#metadata.catchUp();
+    await this.#log.catchUp();
   }
 
   onChange(listener: (change: CatalogChange) => void): () => void {
@@ -243,7 +231,7 @@ class FoldedCatalog implements Catalog {
       keyOf: (state, id) => this.#keyOf(state, id),
       clock: this.#clock,
       keepsTables: this.#keepsTables,
-      olderMembers: this.#olderMembers,
+      compatibility: this.compatibility,
       state: () => this.state,
       position: () => this.position,
       change: (decide) => this.#change(decide),
@@ -259,31 +247,36 @@ class FoldedCatalog implements Catalog {
     return isOwn ? OWN_ACCOUNT : accountId;
   }
 
-  #change(decide: (state: CatalogState) => Decision<CatalogRecord>): Promise<CatalogState> {
+  #change(decide: (state: CatalogState) => Decision<Operation>): Promise<CatalogState> {
     return this.changeForMove((state) => {
       const decision = decide(state);
-      const isRecord = decision !== undefined && !(decision instanceof Error);
-      return isRecord && crossesFence(state, decision) ? accountIsMoving() : decision;
+      const isOperation = decision !== undefined && !(decision instanceof Error);
+      return isOperation && crossesFence(state, decision) ? accountIsMoving() : decision;
     });
   }
 
-  async changeForMove(
-    decide: (state: CatalogState) => Decision<CatalogRecord>,
-  ): Promise<CatalogState> {
+  async changeForMove(decide: (state: CatalogState) => Decision<Operation>): Promise<CatalogState> {
     try {
-      return await this.#metadata.change(decide);
+      return await this.#log.change(decide);
     } catch (error) {
       throw clientError(error);
     }
   }
 }
 
-/** Returns undefined if an epoch of the record's read set has been raised. */
-function withReadSet(state: CatalogState, record: TileRecord): TileRecord | undefined {
-  if (record.read !== undefined) return areEpochsCurrent(state, record.read) ? record : undefined;
-  const tiles = tilesOf(record);
+/** Returns undefined if an epoch of the operation's read set has been raised. */
+function withReadSet(state: CatalogState, operation: TableOperation): TableOperation | undefined {
+  if ('read' in operation && operation.read !== undefined)
+    return areEpochsCurrent(state, operation.read) ? operation : undefined;
+  const tiles = tilesOf(operation);
   const table = tiles[0] === undefined ? undefined : state.tiles.tile(tiles[0])?.table;
-  return table === undefined ? record : { ...record, read: readSetOf(state, { table, tiles }) };
+  const read = table !== undefined && { read: readSetOf(state, { table, tiles }) };
+  return { ...operation, ...read };
+}
+
+/** Whether the server commits this by itself, so that there is no client to tell of a refusal. */
+function isRoutine({ kind }: Commit): boolean {
+  return kind === 'generation-opened' || kind === 'tile-cut';
 }
 
 /** Clients resolve an unknown outcome by retrying, because requests are idempotent. */

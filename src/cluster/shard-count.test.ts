@@ -13,7 +13,7 @@ afterEach(() => members.stop());
 
 /** A cluster of two shards, in which heartbeats never become too old. */
 async function newCluster() {
-  const { catalog, clock } = await newCatalog();
+  const { catalog, clock, joinMembers } = await newCatalog();
   await catalog.fixShards(2);
   const bus = new InProcessBus(systemTimers);
   const deps = { bus, clock: { ...systemClock, elapsedMs: () => clock.elapsedMs() } };
@@ -25,6 +25,7 @@ async function newCluster() {
     owned: () => new Map(),
     held: () => [],
   });
+  joinMembers(members);
   const logs = new InMemoryLogs();
   const logName = (shard: number) => `shard-${shard}`;
   const raise = (total: number) =>

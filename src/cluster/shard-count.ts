@@ -10,7 +10,7 @@
 import type { ShardId } from '../base/brand.ts';
 import { validation } from '../base/errors.ts';
 import { SHARDS_MAX } from '../base/limits/cluster.ts';
-import { type Catalog, SNAPSHOT_10_FORMAT } from '../catalog/api.ts';
+import type { Catalog } from '../catalog/api.ts';
 import { type FollowedLogs, StaleWriter } from '../substrate/wal/api.ts';
 import { allShards } from '../tiles/api.ts';
 import type { Members } from './members.ts';
@@ -36,18 +36,13 @@ export async function raiseShardCount(total: number, options: ShardCountOptions)
   await untilOwned();
 }
 
-function check(total: number, { catalog, members }: ShardCountOptions): void {
+function check(total: number, { catalog }: ShardCountOptions): void {
   const { shards } = catalog.state;
   if (total < shards) {
     throw validation(`The cluster has ${shards} shards, and their number cannot be lowered.`);
   }
   if (total > SHARDS_MAX) throw validation(`A cluster can have at most ${SHARDS_MAX} shards.`);
-  const older = members.olderThan(SNAPSHOT_10_FORMAT);
-  if (total > shards && older.length > 0) {
-    throw validation(
-      `Shards cannot be added until these members are upgraded: ${older.join(', ')}.`,
-    );
-  }
+  if (total > shards) catalog.compatibility.require('added-shards');
 }
 
 async function createLog(shard: ShardId, options: ShardCountOptions): Promise<void> {

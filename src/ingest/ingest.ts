@@ -32,10 +32,7 @@ import {
 } from '../base/limits/write.ts';
 import { ownerOf } from '../base/rows/metric-names.ts';
 import {
-  ARRIVAL_FORMAT,
   type Catalog,
-  EXPIRY_FORMAT,
-  MUTATIONS_FORMAT,
   missingTable,
   openInsert,
   type TableEntry,
@@ -95,8 +92,6 @@ export interface IngestOptions extends Pick<TableLimitsOptions, 'storedSeries'> 
   readonly inlineManifest?: RowStoreOptions['inlineManifest'];
   /** The disk that holds the WAL, or those of the NATS servers. If absent, space is not checked. */
   readonly disk?: LogDisk;
-  /** Whether there are members that do not support this RECORDS_FORMAT; never by default. */
-  readonly hasOlderMembers?: (format: number) => boolean;
   /** Returns a name that tells the rows which this process appends from those of all others. */
   readonly newOrigin?: () => string;
   /** Forwards the rows of shards that other processes own. */
@@ -133,7 +128,6 @@ export class Ingest {
   readonly #checkTile: IngestOptions['checkTile'];
   readonly #inlineManifest: RowStoreOptions['inlineManifest'];
   readonly #disk: LogDisk | undefined;
-  readonly #hasOlderMembers: (format: number) => boolean;
   readonly #appends: AppendCounters;
   readonly #others: OtherOwners | undefined;
   readonly #tables = new Map<TableId, TableWrites>();
@@ -163,7 +157,6 @@ export class Ingest {
     this.#checkTile = options.checkTile;
     this.#inlineManifest = options.inlineManifest;
     this.#disk = options.disk;
-    this.#hasOlderMembers = options.hasOlderMembers ?? (() => false);
     this.#appends = new AppendCounters(options.newOrigin ?? (() => ''));
     this.#others = options.others;
     this.#limits = new TableLimits(options);
@@ -204,7 +197,7 @@ export class Ingest {
     const table = this.#tableOf(batch, accountId);
     if (isPlainWrite(batch, table.schema)) return this.#route(batch, table, accountId);
     const { firstId, arrivalOffset } = this.#appends.take(batch);
-    const isKnown = !this.#hasOlderMembers(ARRIVAL_FORMAT);
+    const isKnown = this.#catalog.compatibility.allows('arrival-order');
     const numbering = { firstId, arrivalOffset: isKnown ? arrivalOffset : undefined };
     return new ConflictingWrite(batch, table.schema, numbering).run((attempt) =>
       this.#route(attempt, this.#refetchTable(table), accountId),
@@ -347,8 +340,8 @@ export class Ingest {
     requested: TableEntry,
   ): Promise<readonly RecordOutcome[]> {
     let table = requested;
-    if (batch.settings.load !== '' && this.#hasOlderMembers(MUTATIONS_FORMAT))
-      batch.settings.load = '';
+    const { compatibility } = this.#catalog;
+    if (batch.settings.load !== '' && !compatibility.allows('load-ids')) batch.settings.load = '';
     const nowMs = batch.settings.takenMs ?? this.#clock.nowMs();
     const limits = only ? undefined : this.#limits.of(table, nowMs);
     const pendingRead = limits?.pendingRead();
@@ -365,7 +358,8 @@ export class Ingest {
         writes,
         limits,
         window: new TimeWindow(table, nowMs, batch.settings),
-        isCompatible: batch.settings.rules === 'store' && this.#hasOlderMembers(EXPIRY_FORMAT),
+        isCompatible:
+          batch.settings.rules === 'store' && !compatibility.allows('values-beyond-api'),
       });
     let additions = admit();
     // The series may have rows that this process has not seen, unless it has only just looked.
@@ -410,7 +404,6 @@ export class Ingest {
         earlier: this.#earlier,
         checkTile: this.#checkTile,
         inlineManifest: this.#inlineManifest,
-        hasOlderMembers: this.#hasOlderMembers,
         fence: this.#others,
       },
     );

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { newIngest } from '../../test/support/components/new-ingest.ts';
 import { RowsLocked } from '../base/errors.ts';
-import { insertRecord, type OpenInsert, openInsert } from '../catalog/api.ts';
+import { type OpenInsert, openInsert } from '../catalog/api.ts';
 import { InsertLocks } from './insert-locks.ts';
 
 /** Statements whose waits never time out. */
@@ -10,13 +10,13 @@ async function statements(all: Readonly<Record<string, Partial<OpenInsert>>>) {
   const locks = new InsertLocks({ catalog, clock, timers: { after: () => () => {} } });
   for (const [id, own] of Object.entries(all)) {
     const insert = { id, table: table().id, member: '', sealed: [], ...own };
-    await catalog.changeTiles(() => insertRecord({ kind: 'open', insert }, 0));
+    await catalog.commit(() => ({ kind: 'insert-opened', insert, atMs: 0 }));
   }
   return {
     lockedFor: (load: string) => locks.lockedLoads({ isInsert: true, load }, table().id),
     wait: (load: string, holder: string) =>
       locks.waitFor(new RowsLocked([holder]), { isInsert: load !== '', load }),
-    end: (id: string) => catalog.changeTiles(() => insertRecord({ kind: 'end', id }, 0)),
+    end: (id: string) => catalog.commit(() => ({ kind: 'transaction-ended', id, atMs: 0 })),
     entry: (id: string) => openInsert(catalog.state.inserts, id),
   };
 }

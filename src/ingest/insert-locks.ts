@@ -11,7 +11,6 @@ import { INSERT_WAITS_MAX } from '../base/limits/write.ts';
 import {
   type Catalog,
   type Inserts,
-  insertRecord,
   insertsInto,
   isRunning,
   type OpenInsert,
@@ -41,18 +40,18 @@ export class InsertLocks {
   /**
    * Returns the ids of the INSERTs whose rows the write must not meet, if there are any. Throws a
    * retryable error if the write belongs to an INSERT that has been aborted, and RowsLocked if the
-   * table's writes are paused, or if a rollback may still remove it.
+   * table is locked, or if a rollback may still remove it.
    */
   lockedLoads({ isInsert, load }: Writer, table: TableId): readonly string[] | undefined {
     const { catalog } = this.#options;
-    const { inserts } = catalog.state;
+    const { inserts, locks } = catalog.state;
     if (isInsert && !isRunning(inserts, load)) throw beingRolledBack();
-    if (inserts.open.length === 0) return undefined;
+    if (inserts.open.length + locks.length === 0) return undefined;
     const others = insertsInto(inserts, table).filter(({ id }) => id !== load);
     const creator = others.find(({ createsTable }) => createsTable);
     if (creator !== undefined) throw new RowsLocked([creator.id]);
-    const pause = others.find(({ isPause }) => isPause);
-    if (pause !== undefined) throw new RowsLocked([pause.id], 'The table is being altered.');
+    const lock = locks.find((each) => each.table === table && each.id !== load);
+    if (lock !== undefined) throw new RowsLocked([lock.id], 'The table is being altered.');
     // An upsert has not read the rows of the statements that have committed since its snapshot.
     const readAt = isInsert ? openInsert(inserts, load)?.readAt : undefined;
     const unread = readAt === undefined ? [] : (catalog.commitsSince(table, readAt)?.ended ?? []);
@@ -66,9 +65,9 @@ export class InsertLocks {
     if (isInsert) {
       const decide = ({ inserts }: Catalog['state']) => {
         const insert = waiting(inserts, load, locked.inserts);
-        return insert && insertRecord({ kind: 'open', insert }, clock.nowMs());
+        return insert && ({ kind: 'insert-opened', insert, atMs: clock.nowMs() } as const);
       };
-      await catalog.changeTiles(decide, { leavesUnknown: true });
+      await catalog.commit(decide, { leavesUnknown: true });
       if (!isRunning(catalog.state.inserts, load)) throw beingRolledBack();
     }
     if (!(timers && (await untilInsertsEnd({ catalog, timers }, locked.inserts)))) throw locked;

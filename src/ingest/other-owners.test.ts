@@ -94,8 +94,7 @@ async function newPair({ aheadMs = 0, unanswered = 0 } = {}) {
  */
 async function cut({ catalog, catalogB }: Awaited<ReturnType<typeof newPair>>): Promise<void> {
   await catalogB.catchUp();
-  await catalogB.changeTiles(({ next }) => ({
-    v: 1,
+  await catalogB.commit(({ next }) => ({
     kind: 'tile-cut',
     tile: 1 as TileId,
     at: String(BigInt(START_MS) * 1_000_000n),

@@ -32,8 +32,7 @@ async function newWorld(): Promise<IngestWorld> {
 
 /** Cuts tile 1 at START_MS. Above that time there are two tiles side by side. */
 async function cut({ catalog }: IngestWorld): Promise<void> {
-  await catalog.changeTiles(({ next }) => ({
-    v: 1,
+  await catalog.commit(({ next }) => ({
     kind: 'tile-cut',
     tile: TILE,
     at: String(BigInt(START_MS) * 1_000_000n),
@@ -102,7 +101,7 @@ describe('rows of one request', () => {
 describe('a tile without an active generation', () => {
   test('gets one on the first write, shared by all concurrent writes', async () => {
     const world = await newWorld();
-    await world.catalog.changeTiles(() => ({ v: 1, kind: 'generation-frozen', tile: TILE }));
+    await world.catalog.commit(() => ({ kind: 'generation-frozen', tile: TILE }));
     const before = world.metadata.state.next.tile;
     const writes = [1, 2, 3].map((at) => world.write([record('b', at)]));
     expect(await Promise.all(writes)).toEqual([ingested(1), ingested(1), ingested(1)]);

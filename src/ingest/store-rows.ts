@@ -31,9 +31,8 @@ import {
   type CatalogState,
   isFenced,
   missingTable,
-  REPLACED_ROWS_FORMAT,
   type TableEntry,
-  type TileRecord,
+  type TileOperation,
 } from '../catalog/api.ts';
 import {
   type MemoryStore,
@@ -71,7 +70,6 @@ export interface RowStoreOptions {
   readonly holds: TileHolds;
   readonly locks: InsertLocks;
   readonly attempts: WriteAttempts;
-  readonly hasOlderMembers?: (format: number) => boolean;
   /** Absent on a single server. */
   readonly fence?: Fence | undefined;
   /** Absent if no caller needs conflict checks against sealed rows. */
@@ -109,7 +107,7 @@ export async function storeRows(
   const replacesInPlace =
     settings.isInsert &&
     table.schema.dimensions.length + table.schema.attributes.length <= REPLACED_COLUMNS_MAX &&
-    !store.hasOlderMembers?.(REPLACED_ROWS_FORMAT);
+    catalog.compatibility.allows('replacing-in-place');
   let rejected: readonly RejectedRow[] = [];
   let isPartlyStored = false;
   let checker: ConflictChecker | undefined;
@@ -249,14 +247,14 @@ function markStored(
 
 /** Opens the first generation of a tile whose rows have all been sealed, or the one after another. */
 async function openGeneration(catalog: Catalog, tile: TileId, after?: GenerationId): Promise<void> {
-  const decide = (state: CatalogState): TileRecord | undefined => {
+  const decide = (state: CatalogState): TileOperation | undefined => {
     const now = state.tiles.tile(tile);
     // If the tile is gone, or has such a generation by now, the row is simply routed again.
     if (now === undefined || now.active !== after) return undefined;
     if (isFenced(state, state.tables.get(now.table)!.account)) throw accountIsMoving();
     const generation = state.next.tile as number as GenerationId;
-    return { v: 1, kind: 'generation-opened', tile, generation };
+    return { kind: 'generation-opened', tile, generation };
   };
   // The write fails if the metadata log does not respond, and an empty generation is harmless.
-  await catalog.changeTiles(decide, { leavesUnknown: true });
+  await catalog.commit(decide, { leavesUnknown: true });
 }

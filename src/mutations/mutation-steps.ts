@@ -20,7 +20,7 @@ import {
   type CatalogState,
   missingTable,
   type OpenInsert,
-  type TileRecord,
+  type TileDifference,
 } from '../catalog/api.ts';
 import type { MutationStep, RowsChange } from '../query/execute/api.ts';
 import { prunedEntries, prunedTiles, replacedRowsOf } from '../scan/api.ts';
@@ -71,7 +71,6 @@ export interface StepOutcome {
 }
 
 type Outcomes = ReadonlyMap<string, StepOutcome>;
-type TileDifference = Extract<TileRecord, { kind: 'rows-changed' }>['tiles'][number];
 /** The time and mutation ID stored with deleted rows. */
 type Stamp = Omit<DeletedRows, 'object'>;
 

@@ -1,13 +1,13 @@
 /** Seals the hot rows that a mutation may affect, because it changes only objects. */
 import type { GenerationId, TileId } from '../base/brand.ts';
-import type { Catalog, CatalogState, TileRecord } from '../catalog/api.ts';
+import type { Catalog, CatalogState, TileOperation } from '../catalog/api.ts';
 import type { Timers } from '../host/timers.ts';
+import type { TileScheduler } from '../maintenance/scheduler/tile-scheduler.ts';
 import type { MemoryStore } from '../memory/api.ts';
 import type { RowsChange } from '../query/execute/api.ts';
 import { prunedEntries } from '../scan/api.ts';
 import { generationsOf, type Tile } from '../tiles/api.ts';
 import { movesRows } from './mutation-steps.ts';
-import type { TileScheduler } from '../maintenance/scheduler/tile-scheduler.ts';
 
 interface SealingDeps {
   readonly catalog: Catalog;
@@ -71,7 +71,7 @@ export async function sealHotRows(
     for (const { id } of next) {
       if (isOwned(id))
         await scheduler.between((work) => (endsAll ? work.seal(id) : work.flushHotRows(id)));
-      else await catalog.changeTiles((state) => frozenRecord(state.tiles.tile(id), hot));
+      else await catalog.commit((state) => frozenRecord(state.tiles.tile(id), hot));
     }
     if (next.some(({ id }) => !isOwned(id))) await timers.sleep(REMOTE_SEAL_POLL_MS);
   }
@@ -81,7 +81,7 @@ export async function sealHotRows(
 function frozenRecord(
   tile: Tile | undefined,
   generations: ReadonlySet<GenerationId>,
-): TileRecord | undefined {
+): TileOperation | undefined {
   const isHot = tile?.active !== undefined && generations.has(tile.active);
-  return isHot ? { v: 1, kind: 'generation-frozen', tile: tile.id } : undefined;
+  return isHot ? { kind: 'generation-frozen', tile: tile.id } : undefined;
 }

@@ -15,13 +15,13 @@ import {
   type Catalog,
   type CatalogState,
   insertsInto,
+  type MutationCommitted,
   mayHaveSealed,
   missingTable,
   type OpenInsert,
   openInsert,
   type ReadSet,
   readSetOf,
-  type TileRecord,
 } from '../catalog/api.ts';
 import type { Clock } from '../host/clock.ts';
 import type { Timers } from '../host/timers.ts';
@@ -71,7 +71,7 @@ export interface Decision {
   readonly result: MutationResult;
   /** Nothing changes. A record then only keeps a retry from finding rows that are written later. */
   readonly isEmpty?: boolean;
-  readonly record: Extract<TileRecord, { kind: 'rows-changed' }> | undefined;
+  readonly record: MutationCommitted | undefined;
   /** If present, the record cannot be committed until these have been inlined. */
   readonly offloaded?: readonly Manifest[];
 }
@@ -331,23 +331,23 @@ function decide(
   const counts = stepRows.filter((_, at) => change.steps[at]?.kind !== 'check');
   const [rows = 0, restoredRows = 0] = counts;
   const result = { mutationId, rows, restoredRows };
-  const done = { v: 1, kind: 'rows-changed', rows, atMs, mutationId, tiles } as const;
+  const done = { kind: 'mutation-committed', rows, atMs, mutationId, tiles } as const;
   if (
     tiles.length === 0 &&
     !isPermanent &&
     (droppedMeasure ?? replacement ?? typeChange) === undefined
   ) {
-    return { result, isEmpty: true, record: id ? { ...done, id } : undefined };
+    return { result, isEmpty: true, record: id ? { ...done, key: id } : undefined };
   }
   const record: Decision['record'] = {
     ...done,
     changed,
-    ...(id && { id }),
-    ...(typeChange && { typeChange }),
-    ...(isPermanent && { purged: table.id }),
+    ...(id && { key: id }),
+    ...(typeChange && { effect: { kind: 'type-changed', change: typeChange } }),
+    ...(isPermanent && { effect: { kind: 'erasure', table: table.id } }),
     ...(kind === 'undo-import' && { restoredRows }),
     ...(droppedMeasure !== undefined && {
-      droppedMeasure: { table: table.id, name: droppedMeasure },
+      effect: { kind: 'measure-dropped', table: table.id, name: droppedMeasure },
     }),
   };
   return { result, record: replacement ? withReplacement(record, state, replacement) : record };

@@ -4,12 +4,10 @@ import {
   areEpochsCurrent,
   type CatalogState,
   isCurrentRefresh,
-  type TileRecord,
+  type MutationCommitted,
 } from '../catalog/api.ts';
 import type { ViewReplacement } from '../query/execute/api.ts';
 import { tileObjectToJson } from '../tiles/api.ts';
-
-type RowsChanged = Extract<TileRecord, { kind: 'rows-changed' }>;
 
 /** Throws if the refresh can no longer commit, because another has started or of a fence. */
 export function checkReplacement(state: CatalogState, replacement: ViewReplacement): void {
@@ -21,10 +19,10 @@ export function checkReplacement(state: CatalogState, replacement: ViewReplaceme
 
 /** Throws if an object no longer lies within one resident tile. */
 export function withReplacement(
-  record: RowsChanged,
+  record: MutationCommitted,
   { tiles }: CatalogState,
   { refresh, objects }: ViewReplacement,
-): RowsChanged {
+): MutationCommitted {
   const changes = new Map(record.tiles.map((change) => [change.tile, change]));
   for (const object of objects) {
     const tile = tiles.at(refresh.view, 0n, object.minTime);
@@ -33,7 +31,12 @@ export function withReplacement(
     changes.set(tile.id, { ...change, added: [...change.added, tileObjectToJson(object)] });
   }
   const changed = [refresh.bins];
-  return { ...record, tiles: [...changes.values()], changed, refreshCommitted: refresh };
+  return {
+    ...record,
+    tiles: [...changes.values()],
+    changed,
+    effect: { kind: 'view-refreshed', refresh },
+  };
 }
 
 export function superseded(): ServiceError {

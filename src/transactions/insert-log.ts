@@ -8,9 +8,7 @@ import { INSERT_UNDONE_MEASURES_MAX } from '../base/limits/batch-load.ts';
 import { CHANGE_REPEATED_MS_MAX } from '../base/limits/write.ts';
 import {
   type Catalog,
-  type InsertStep,
   type Inserts,
-  insertRecord,
   insertsInto,
   lastUpsertOf,
   type OpenInsert,
@@ -61,7 +59,7 @@ export class InsertLog {
         read !== undefined &&
         (lastUpsertOf(inserts, table) !== read.lastUpsert ||
           insertsInto(inserts, table).some(({ isUpsert }) => isUpsert));
-      return isTaken || isOutdated ? undefined : { kind: 'open', insert };
+      return isTaken || isOutdated ? undefined : insert;
     });
     if (isOpened) return;
     const text = 'Another INSERT … ON CONFLICT is changing the table. Retry the request.';
@@ -76,14 +74,14 @@ export class InsertLog {
       const { newMeasures: before = [] } = insert;
       const newMeasures = [...new Set([...before, ...names])].slice(0, INSERT_UNDONE_MEASURES_MAX);
       if (newMeasures.length === before.length) return undefined;
-      return { kind: 'open', insert: { ...insert, newMeasures } };
+      return { ...insert, newMeasures };
     });
   }
 
   /** Throws a retryable error if the run has been aborted, or has read rows that have changed. */
   async commit({ id, key, table, readAt }: OpenInsert, rows: number): Promise<void> {
     let failure = interrupted();
-    const isCommitted = await this.#catalog.changeTiles((state) => {
+    const isCommitted = await this.#catalog.commit((state) => {
       const insert = openInsert(state.inserts, id);
       failure = abortError(insert);
       if (insert === undefined || insert.isAborted) return undefined;
@@ -93,7 +91,7 @@ export class InsertLog {
       }
       const atMs = this.#clock.nowMs();
       const committed = key === undefined ? {} : { committed: { id, key, rows, atMs } };
-      const record = insertRecord({ kind: 'end', id, ...committed }, atMs);
+      const record = { kind: 'transaction-ended', id, ...committed, atMs } as const;
       // A materialized view may have been refreshed since these rows were sealed, without them.
       if (!(insert.sealed?.length && state.tables.get(table)?.dependents)) return record;
       return { ...record, changed: insert.sealed, read: readSetOf(state, { table, tiles: [] }) };
@@ -106,20 +104,24 @@ export class InsertLog {
     await this.#append((inserts) => {
       const insert = openInsert(inserts, id);
       if (insert === undefined || insert.isAborted) return undefined;
-      return { kind: 'open', insert: { ...insert, isAborted: true } };
+      return { ...insert, isAborted: true };
     });
     return openInsert(this.#catalog.state.inserts, id);
   }
 
   /** Ends an aborted run whose rows have been deleted. */
   async close(id: string): Promise<void> {
-    await this.#append((inserts) => openInsert(inserts, id) && { kind: 'end', id });
+    await this.#catalog.commit(({ inserts, locks }) =>
+      openInsert(inserts, id) || locks.some((lock) => lock.id === id)
+        ? { kind: 'transaction-ended', id, atMs: this.#clock.nowMs() }
+        : undefined,
+    );
   }
 
-  #append(decide: (inserts: Inserts) => InsertStep | undefined): Promise<boolean> {
-    return this.#catalog.changeTiles(({ inserts }) => {
-      const insertStep = decide(inserts);
-      return insertStep && insertRecord(insertStep, this.#clock.nowMs());
+  #append(decide: (inserts: Inserts) => OpenInsert | undefined): Promise<boolean> {
+    return this.#catalog.commit(({ inserts }) => {
+      const insert = decide(inserts);
+      return insert && { kind: 'insert-opened', insert, atMs: this.#clock.nowMs() };
     });
   }
 }

@@ -13,11 +13,9 @@ function failingWith(error: Error) {
     state,
     tableById: () => table,
     forAccount: () => ({ accountId: 'account' }),
-    changeTiles: async (
-      decide: (from: unknown) => { insertStep: { kind: string } } | undefined,
-    ) => {
+    commit: async (decide: (from: unknown) => { kind: string } | undefined) => {
       const record = decide(state);
-      if (record !== undefined) steps.push(record.insertStep.kind);
+      if (record !== undefined) steps.push(record.kind === 'insert-opened' ? 'open' : 'end');
       return record !== undefined;
     },
   };

@@ -76,13 +76,13 @@ export class InsertRollbacks {
   async rollBack(id: string, times?: MsRange | null): Promise<boolean> {
     const { catalog, catalogBarrier } = this.#deps;
     const insert = await this.#log.abort(id);
-    if (insert === undefined) return false;
+    if (insert === undefined) return await this.#log.close(id).then(() => false);
     // From here on, no owner of a shard accepts a write of the run that is still on its way.
     await catalogBarrier();
     if (insert.createsTable) await this.#discard(insert);
     // A new table stays if a materialized view already reads it.
     const table = catalog.tableById(insert.table);
-    if (table !== undefined && !insert.isPause) await this.#deleteRows(insert, table, times);
+    if (table !== undefined) await this.#deleteRows(insert, table, times);
     await this.#log.close(id);
     await catalogBarrier();
     return true;
@@ -137,7 +137,8 @@ export class InsertRollbacks {
 
   #abandoned(): readonly OpenInsert[] {
     const { catalog, clock, member, runningMembers, isOurs } = this.#deps;
-    const open = catalog.state.inserts.open.filter(({ id }) => !this.executing.has(id));
+    const { inserts, locks } = catalog.state;
+    const open = [...inserts.open, ...locks].filter(({ id }) => !this.executing.has(id));
     if (runningMembers === undefined) return open;
     const running = open.length > 0 && isOurs() ? runningMembers() : undefined;
     const nowMs = clock.elapsedMs();

@@ -3,7 +3,7 @@
  * recorded like an INSERT that has locked the whole table, so it ends even if its process is lost.
  */
 import type { TableId } from '../base/brand.ts';
-import type { Catalog, OpenInsert } from '../catalog/api.ts';
+import type { Catalog } from '../catalog/api.ts';
 import type { Clock } from '../host/clock.ts';
 import { InsertLog } from './insert-log.ts';
 import type { InsertRollbacks } from './insert-rollbacks.ts';
@@ -26,10 +26,10 @@ export async function whileWritesWait<T>(
 ): Promise<T> {
   const { member, rollbacks, catalogBarrier } = deps;
   const log = new InsertLog(deps);
-  const pause: OpenInsert = { id, table, member, sealed: [], isPause: true };
+  const lock = { id, table, member };
   rollbacks.executing.add(id);
   try {
-    await log.open(pause);
+    await deps.catalog.commit(() => ({ kind: 'table-locked', lock, atMs: deps.clock.nowMs() }));
     await catalogBarrier();
     return await work();
   } finally {

@@ -25,8 +25,6 @@ import { needsRefresh, refreshView, type ViewRefreshDeps } from './view-refresh.
 export interface StaleViewsOptions extends ViewRefreshDeps {
   readonly logger: Pick<Logger, 'warn' | 'error'>;
   readonly registry: Registry;
-  /** Whether there are members that do not support EXPIRY_FORMAT; never by default. */
-  readonly hasOlderMembers?: () => boolean;
 }
 
 /** The pause after a failed refresh. It doubles with each further failure. */
@@ -92,8 +90,8 @@ export class StaleViews {
 
   /** Returns the view whose turn it is, and the account that it belongs to. */
   next(): { readonly id: TableId; readonly accountId: string } | undefined {
-    const { catalog, clock, hasOlderMembers } = this.#options;
-    if (!this.#hasSoughtRepairs && !hasOlderMembers?.()) {
+    const { catalog, clock } = this.#options;
+    if (!this.#hasSoughtRepairs && catalog.compatibility.allows('final-bins')) {
       this.#hasSoughtRepairs = true;
       for (const id of catalog.state.tables.keys()) this.#check(id);
     }
@@ -162,10 +160,10 @@ export class StaleViews {
   }
 
   #repairOf(state: CatalogState, id: TableId) {
-    const { clock, hasOlderMembers } = this.#options;
+    const { catalog, clock } = this.#options;
     const view = state.tables.get(id);
     const reopened = isMaterialized(view) ? binsToReopen(state, view, clock.nowMs()) : undefined;
-    if (reopened === undefined || !hasOlderMembers?.()) return reopened;
+    if (reopened === undefined || catalog.compatibility.allows('final-bins')) return reopened;
     this.#hasSoughtRepairs = false;
     return undefined;
   }
@@ -176,12 +174,10 @@ export class StaleViews {
     const decide = (state: CatalogState) => {
       const reopened = this.#repairOf(state, id);
       const atMs = clock.nowMs();
-      return (
-        reopened && ({ v: 2, kind: 'rows-changed', rows: 0, atMs, tiles: [], reopened } as const)
-      );
+      return reopened && ({ kind: 'bins-reopened', reopened, atMs } as const);
     };
     try {
-      if (await catalog.changeTiles(decide, { leavesUnknown: true })) return;
+      if (await catalog.commit(decide, { leavesUnknown: true })) return;
     } catch (err) {
       logger.warn({ err, table: id }, 'a materialized view could not be repaired; retrying later');
     }
@@ -198,20 +194,14 @@ export class StaleViews {
     const reason = isKnown ? err.message.slice(0, REASON_CHARS_MAX) : 'See the log of the server.';
     if (isKnown) logger.warn({ ...fields, reason }, message);
     else logger.error({ ...fields, err }, message);
-    const record = {
-      v: 1,
-      kind: 'rows-changed',
-      rows: 0,
-      atMs: clock.nowMs(),
-      tiles: [],
-      refreshFailed: { view: view.id, bins, reason },
-    } as const;
+    const failure = { view: view.id, bins, reason };
+    const failed = { kind: 'refresh-failed', failure, atMs: clock.nowMs() } as const;
     const decide = ({ tables }: CatalogState) => {
       const now = tables.get(view.id)?.materialization;
-      return now && !now.failure && overlaps(pendingBins(now), bins) ? record : undefined;
+      return now && !now.failure && overlaps(pendingBins(now), bins) ? failed : undefined;
     };
     // If the metadata log is down, the next failure records it.
-    await catalog.changeTiles(decide, { leavesUnknown: true }).catch(() => {});
+    await catalog.commit(decide, { leavesUnknown: true }).catch(() => {});
   }
 
   #postpone(id: TableId, wasThrottled: boolean): void {

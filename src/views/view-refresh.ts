@@ -21,9 +21,9 @@ import {
   sealedSpans,
 } from '../catalog/api.ts';
 import type { Clock } from '../host/clock.ts';
+import { pagesOf } from '../jobs/server-step.ts';
 import { inRange, qualifiedName, type ViewObjects } from '../query/execute/api.ts';
 import type { TileObject } from '../tiles/api.ts';
-import { pagesOf } from '../jobs/server-step.ts';
 import { lastRefreshed } from './refresh-steps.ts';
 import { callerOf, downsampledSeries, type ViewRowsDeps, viewRows } from './view-rows.ts';
 
@@ -68,7 +68,7 @@ async function claimBins(
   wanted: MsRange | undefined,
 ): Promise<Claim | undefined> {
   let claim: Claim | undefined;
-  const isClaimed = await catalog.changeTiles(
+  const isClaimed = await catalog.commit(
     (state) => {
       const view = state.tables.get(id);
       const bins = needsRefresh(state, view)
@@ -78,7 +78,7 @@ async function claimBins(
       const started = { view: id, number: view.materialization.refreshes + 1, bins };
       claim = { view, started, epochs: readSetOf(state, { table: id, tiles: [] }).epochs };
       const atMs = clock.nowMs();
-      return { v: 1, kind: 'rows-changed', rows: 0, atMs, tiles: [], refreshStarted: started };
+      return { kind: 'refresh-started', refresh: started, atMs };
     },
     { leavesUnknown: true },
   );

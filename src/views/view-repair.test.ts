@@ -1,7 +1,7 @@
 /** Views to which 0.4.0 gave a `final_before` in the future follow their source again. */
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { Database } from '../../test/differential/database.ts';
-import { binsToReopen, type MaterializedView, type TileRecord } from '../catalog/api.ts';
+import { binsToReopen, type MaterializedView, type TileOperation } from '../catalog/api.ts';
 import { createLogger } from '../host/logger.ts';
 import { createRegistry } from '../host/metrics/metrics.ts';
 import { StaleViews } from './stale-views.ts';
@@ -9,7 +9,7 @@ import { StaleViews } from './stale-views.ts';
 const BIN_MS = 300 * 86_400_000;
 
 /** Creates `iot.old` with the record of 0.4.0, and `iot.fresh` with the same query. */
-async function upgraded(hasOlderMembers = () => false) {
+async function upgraded(isMixed = () => false) {
   const database = await Database.open();
   onTestFinished(() => database.close());
   const deps = database.refreshDeps;
@@ -31,7 +31,6 @@ async function upgraded(hasOlderMembers = () => false) {
   const sinceMs = Math.ceil(clock.nowMs() / BIN_MS) * BIN_MS;
   const times = { binMs: BIN_MS, sinceMs, finalBeforeMs: sinceMs };
   const record = {
-    v: 1,
     kind: 'view-created',
     id: catalog.state.next.table,
     tile: catalog.state.next.tile,
@@ -44,12 +43,13 @@ async function upgraded(hasOlderMembers = () => false) {
     tags: [],
     atMs: clock.nowMs(),
     materialization: { source, sourceColumns, ...times, stale: [], refreshes: 0 },
-    read: { epochs: [], tiles: [] },
+    account: catalog.own.state.account,
   };
-  await catalog.changeTiles(() => record as unknown as TileRecord);
+  await catalog.commit(() => record as unknown as TileOperation);
   await write('b');
+  vi.spyOn(catalog.compatibility, 'allows').mockImplementation(() => !isMixed());
   const logger = createLogger({ level: 'silent', format: 'json' });
-  const views = new StaleViews({ ...deps, logger, registry: createRegistry(), hasOlderMembers });
+  const views = new StaleViews({ ...deps, logger, registry: createRegistry() });
   views.watch();
   const refreshDue = async () => {
     const { signal } = new AbortController();

@@ -21,7 +21,7 @@ import { assertDefined } from '../../src/base/assert.ts';
 import type { LogIndex } from '../../src/base/brand.ts';
 import { runSteps } from '../../src/base/concurrency/steps.ts';
 import { BACKUP_INTERVAL_MS, BACKUP_STOP_RETRY_MS } from '../../src/base/limits/backup.ts';
-import { offloadRecord, readSetOf, storedObjects } from '../../src/catalog/api.ts';
+import { offloadOperation, readSetOf, storedObjects } from '../../src/catalog/api.ts';
 import { type Clock, systemClock } from '../../src/host/clock.ts';
 import type { BackupLocation } from '../../src/host/config/backup-config.ts';
 import { readConfig } from '../../src/host/config/config.ts';
@@ -280,7 +280,7 @@ export class ModelServer {
     const added = [tileObjectToJson(await this.#putObject('object'))];
     const removed = objects.filter(() => replaces && random.integer(3) === 0).map((one) => one.key);
     const change = { tile: id, generations: [], removed, added };
-    await catalog.changeTiles(() => ({ v: 1, kind: 'tile-sealed', ...change }));
+    await catalog.commit(() => ({ kind: 'tile-sealed', ...change }));
     const first = Math.max(this.state.first, this.state.rows.length - random.integer(10));
     await rows.trim(first as LogIndex);
     this.#record({ first });
@@ -303,7 +303,7 @@ export class ModelServer {
       );
     }
     const change = { tile: id, generations: [], removed: objects.map(({ key }) => key), added };
-    await this.#running.catalog.changeTiles(() => ({ v: 1, kind: 'tile-sealed', ...change }));
+    await this.#running.catalog.commit(() => ({ kind: 'tile-sealed', ...change }));
     this.#record({});
   }
 
@@ -329,8 +329,8 @@ export class ModelServer {
     const json = tileObjectToJson(chosen);
     const change = restored ? { added: [json] } : { added: [], deleted: [[atMs, json] as const] };
     const tiles = [{ tile: id, removed: [chosen.key], ...change }];
-    await this.#running.catalog.changeTiles(() => {
-      return { v: 1, kind: 'rows-changed', rows: 1, atMs, tiles };
+    await this.#running.catalog.commit(() => {
+      return { kind: 'mutation-committed', rows: 1, atMs, tiles };
     });
     this.#record({});
   }
@@ -340,13 +340,17 @@ export class ModelServer {
     const { catalog, rows } = this.#running;
     const { id: tile, table } = this.#tile;
     this.#world.elapsedMs += 1;
-    const change = { v: 1, kind: 'rows-changed', rows: 1, atMs: this.#world.nowMs } as const;
+    const change = { kind: 'mutation-committed', rows: 1, atMs: this.#world.nowMs } as const;
     const tiles = [{ tile, removed: [key], added: [] }];
-    await catalog.changeTiles(() => ({ ...change, purged: table, tiles }));
+    await catalog.commit(() => ({ ...change, effect: { kind: 'erasure', table }, tiles }));
     await rows.divide?.();
     await rows.trim(rows.next);
     const erasure = { table, request: catalog.state.erasures[0]!.requested };
-    await catalog.changeTiles(() => ({ ...change, tiles: [], erasure }));
+    await catalog.commit(() => ({
+      kind: 'erasure-progressed',
+      progress: erasure,
+      atMs: change.atMs,
+    }));
     this.#record({ first: rows.next });
   }
 
@@ -390,11 +394,11 @@ export class ModelServer {
     this.#world.elapsedMs += 1;
     if (active !== undefined) {
       const change = { tile, generations: [active], removed: [], added: [] };
-      await catalog.changeTiles(() => ({ v: 1, kind: 'tile-sealed', ...change }));
+      await catalog.commit(() => ({ kind: 'tile-sealed', ...change }));
     }
     const at = `${newest.timeLo + 1n}`;
-    await catalog.changeTiles(({ next }) => {
-      return { v: 1, kind: 'tile-cut', tile, at, spaceCuts: [], above: [next.tile] };
+    await catalog.commit(({ next }) => {
+      return { kind: 'tile-cut', tile, at, spaceCuts: [], above: [next.tile] };
     });
     const { state } = catalog;
     const tilesMax = 2 + this.#world.random.integer(4);
@@ -410,7 +414,7 @@ export class ModelServer {
       const totals = manifestTotalsOf(state.tiles.reading(this.#load).within(table, rectangle));
       const manifest = { key, bytes: body.length, crc32: crc32(body), table, rectangle, totals };
       const read = readSetOf(state, { table, tiles: span.tiles.map(({ id }) => id) });
-      expect(await catalog.changeTiles(() => offloadRecord(manifest, read, span.manifests))).toBe(
+      expect(await catalog.commit(() => offloadOperation(manifest, read, span.manifests))).toBe(
         true,
       );
     }
@@ -426,11 +430,11 @@ export class ModelServer {
     const { key, table, rectangle } = manifest;
     const contents = this.#contentsOf(manifest);
     this.#world.elapsedMs += 1;
-    await catalog.changeTiles(() => ({ v: 1, kind: 'manifest-inlined', key, contents }));
+    await catalog.commit(() => ({ kind: 'manifest-inlined', key, contents }));
     const tile = catalog.state.tiles.within(table, rectangle).find(({ objects }) => objects[0]);
     if (tile !== undefined) {
       const change = { generations: [], removed: tile.objects.map((one) => one.key), added: [] };
-      await catalog.changeTiles(() => ({ v: 1, kind: 'tile-sealed', tile: tile.id, ...change }));
+      await catalog.commit(() => ({ kind: 'tile-sealed', tile: tile.id, ...change }));
     }
     this.#record({});
   }

@@ -22,8 +22,8 @@ async function createTable(table: string): Promise<void> {
   const schema = TableSchema.empty.toJson();
   const definition = { createdMs: 0, updatedMs: 0, schema, cuts: [null], isNew: true };
   const retention = { memoryHours: 2000, magneticDays: 365 };
-  const { id } = await own.startTableRestore({ database: 'iot', table, definition, retention });
-  await own.completeTableRestore(id);
+  const { id } = await own.stageTable({ database: 'iot', table, definition, retention });
+  await own.publishTable(id);
 }
 
 /** This database does not compare new rows with sealed ones, so each part has keys of its own. */

@@ -16,7 +16,6 @@ import type { Logger } from '../../src/host/logger.ts';
 import { createRegistry } from '../../src/host/metrics/metrics.ts';
 import { systemRandom } from '../../src/host/random.ts';
 import { systemTimers } from '../../src/host/timers.ts';
-import { refreshView, type ViewRefreshDeps } from '../../src/views/view-refresh.ts';
 import { type MagneticStore, magneticMetrics, RejectedReports } from '../../src/magnetic/api.ts';
 import {
   inlineManifest,
@@ -53,6 +52,7 @@ import {
   SeriesLookups,
 } from '../../src/scan/api.ts';
 import { InMemoryObjects } from '../../src/substrate/objects/api.ts';
+import { refreshView, type ViewRefreshDeps } from '../../src/views/view-refresh.ts';
 import { InPlaceSealer } from '../sim/in-place-sealer.ts';
 import { accessOf } from '../support/components/access-of.ts';
 import { InProcessWorkers, withManyRows } from '../support/components/in-process-workers.ts';
@@ -302,9 +302,8 @@ export class Database {
   /** Starts a new generation in each tile, and leaves the earlier ones in the memory store. */
   async roll(table: string): Promise<void> {
     for (const { id: tile } of this.#tilesOf(table)) {
-      await this.world.catalog.changeTiles(({ next }) => {
+      await this.world.catalog.commit(({ next }) => {
         return {
-          v: 1,
           kind: 'generation-opened',
           tile,
           generation: next.tile as number as GenerationId,
@@ -616,7 +615,7 @@ export class Database {
         return response;
       });
     }
-    const alone = { ...stores, olderMembers: () => [], catalogBarrier: async () => {} };
+    const alone = { ...stores, catalogBarrier: async () => {} };
     return createQueryService({
       ...stores,
       objectCache,

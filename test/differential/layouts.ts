@@ -3,7 +3,6 @@
  * the same result from all of them.
  */
 
-import { insertRecord } from '../../src/catalog/api.ts';
 import {
   BatchWriter,
   DimensionSet,
@@ -41,7 +40,7 @@ class TableWriter {
     const { id: table } = catalog.own.table({ database: 'iot', table: this.#table });
     const id = `${this.#table} ${name}`;
     const insert = { id, table, member: '', sealed: [], ...(isUpsert && { isUpsert }) };
-    await catalog.changeTiles(() => insertRecord({ kind: 'open', insert }, clock.nowMs()));
+    await catalog.commit(() => ({ kind: 'insert-opened', insert, atMs: clock.nowMs() }));
     return id;
   }
 

@@ -28,8 +28,8 @@ async function load(
     isNew: true,
   };
   const retention = { memoryHours: 2000, magneticDays: 365 };
-  await own.completeTableRestore(
-    (await own.startTableRestore({ database: 'iot', table, definition, retention })).id,
+  await own.publishTable(
+    (await own.stageTable({ database: 'iot', table, definition, retention })).id,
   );
   const records = Array.from({ length: rows }, (_, at) => ({
     Dimensions: [{ Name: 'id', Value: `${keyOf(at)[0]}` }],

@@ -289,7 +289,6 @@ export async function openWorld(ground: Ground): Promise<World> {
       timers,
       keepsDeleted: true,
       isOwned: () => true,
-      olderMembers: () => [],
       catalogBarrier: async () => {},
     }),
     log,

@@ -1,5 +1,5 @@
 /**
- * Receives the objects of a table that is being restored (catalog/tables/decide-table-restore.ts),
+ * Receives the objects of a table that is being restored (catalog/tables/decide-staged-table.ts),
  * and adds them to its tiles. An object that is larger than a request arrives in chunks. These are
  * kept in the object store, because in a cluster each may reach a different member.
  *
@@ -13,9 +13,8 @@ import {
   type Catalog,
   isWithinSchema,
   readSetOf,
-  TABLE_RESTORE_FORMAT,
+  stagedTable,
   type TableEntry,
-  tableInRestore,
 } from '../../catalog/api.ts';
 import type { Clock } from '../../host/clock.ts';
 import { createWhole, type Disk } from '../../host/files/disk.ts';
@@ -38,8 +37,6 @@ export interface TableRestoresOptions {
   readonly objects: Objects;
   readonly disk: Disk;
   readonly clock: Clock;
-  /** Returns the members that do not know this format of metadata records. */
-  readonly olderMembers: (format: number) => readonly string[];
 }
 
 /** A chunk of the file at one position in a tile. */
@@ -73,17 +70,13 @@ export class TableRestores {
 
   /** Throws ServiceError while a member would not understand the records of a restore. */
   requireSupport(): void {
-    const older = this.#options.olderMembers(TABLE_RESTORE_FORMAT);
-    if (older.length === 0) return;
-    throw validation(
-      `Tables can be restored once these members are upgraded: ${older.join(', ')}.`,
-    );
+    this.#options.catalog.compatibility.require('staged-tables');
   }
 
   /** Throws ServiceError unless the account is restoring this table. */
   async table(account: AccountCatalog, id: TableId): Promise<TableEntry> {
     await this.#options.catalog.catchUp();
-    const table = tableInRestore(account.state, id);
+    const table = stagedTable(account.state, id);
     if (table instanceof ServiceError) throw table;
     return table;
   }
@@ -130,11 +123,11 @@ export class TableRestores {
       deleted: deleted ? [deletedRowsToJson({ ...deleted, object })] : [],
     };
     const atMs = clock.nowMs();
-    const record = { v: 1, kind: 'rows-changed', rows: 0, atMs, read, tiles: [change] } as const;
+    const added = { kind: 'objects-added', atMs, read, tiles: [change] } as const;
     let isCommitted = false;
     try {
-      isCommitted = await catalog.changeTiles(({ tables }) =>
-        tables.get(table.id)?.isRestoring ? record : undefined,
+      isCommitted = await catalog.commit(({ tables }) =>
+        tables.get(table.id)?.isRestoring ? added : undefined,
       );
     } finally {
       if (!isCommitted) magnetic.retire([key]);

@@ -5,7 +5,7 @@
 import type { TileId } from '../../base/brand.ts';
 import { forEachLimited } from '../../base/concurrency/for-each-limited.ts';
 import { BACKUP_COPIES_AT_ONCE_MAX, RESTORE_CHUNK_BYTES } from '../../base/limits/backup.ts';
-import type { RestoredDefinition, TableEntry } from '../../catalog/api.ts';
+import type { TableDefinition, TableEntry } from '../../catalog/api.ts';
 import { type Disk, removeIfThere } from '../../host/files/disk.ts';
 import type { Random } from '../../host/random.ts';
 import {
@@ -78,7 +78,7 @@ export async function uploadTable(options: TableUploadOptions): Promise<Uploaded
   return uploaded;
 }
 
-function definitionOf(table: TableEntry, tiles: TileIndex): RestoredDefinition {
+function definitionOf(table: TableEntry, tiles: TileIndex): TableDefinition {
   const { createdMs, updatedMs, comment, schema } = table;
   const columns = { ...schema.toJson(), measures: [], unusedScalarTypes: [...schema.scalarTypes] };
   return { createdMs, updatedMs, comment, schema: columns, cuts: cutsOf(tiles, table.id) };

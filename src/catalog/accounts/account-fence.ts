@@ -1,40 +1,47 @@
-/** Tells the records that would change an account after it has been fenced (placement.ts). */
+/** Tells the operations that would change an account after it has been fenced (placement.ts). */
 import type { TableId, TileId } from '../../base/brand.ts';
 import type { CatalogState } from '../catalog-state.ts';
-import { type CatalogRecord, recordsIn, type SingleRecord } from '../log/records.ts';
+import {
+  type MutationEffect,
+  type Operation,
+  operationsIn,
+  type SingleOperation,
+} from '../operations.ts';
 import { type AccountKey, OWN_ACCOUNT } from '../tables/entries.ts';
 import { isFenced } from './placement.ts';
 
-export function crossesFence(state: CatalogState, record: CatalogRecord): boolean {
+export function crossesFence(state: CatalogState, operation: Operation): boolean {
   if (state.placements.size === 0) return false;
-  return recordsIn(record)
+  return operationsIn(operation)
     .flatMap((each) => changedAccounts(state, each))
     .some((account) => account !== undefined && isFenced(state, account));
 }
 
-/** Records that keep all rows and let no further ones in change no account. */
+/** Operations that keep all rows and let no further ones in change no account. */
 function changedAccounts(
   { tables, tiles }: CatalogState,
-  record: SingleRecord,
+  operation: SingleOperation,
 ): readonly (AccountKey | undefined)[] {
   const ofTable = (id: TableId | undefined) => (id === undefined ? id : tables.get(id)?.account);
   const ofTile = ({ tile }: { readonly tile: TileId }) => ofTable(tiles.tile(tile)?.table);
-  switch (record.kind) {
+  switch (operation.kind) {
     case 'generation-opened':
     case 'tile-cut':
-      return [ofTile(record)];
-    case 'rows-changed': {
-      const { insertStep: step, purged, droppedMeasure, typeChange } = record;
-      const inserted = step?.kind === 'open' ? step.insert.table : undefined;
-      const named = [inserted, purged, droppedMeasure?.table, typeChange?.table];
-      return [...named.map(ofTable), ...record.tiles.map(ofTile)];
-    }
+      return [ofTile(operation)];
+    case 'objects-added':
+      return operation.tiles.map(ofTile);
+    case 'mutation-committed':
+      return [ofTable(tableChangedBy(operation.effect)), ...operation.tiles.map(ofTile)];
+    case 'insert-opened':
+      return [ofTable(operation.insert.table)];
+    case 'table-locked':
+      return [ofTable(operation.lock.table)];
     case 'schema-extended':
-      return [ofTable(record.table)];
-    case 'of-account':
-      return [record.account];
+      return [ofTable(operation.table)];
+    case 'account-moved':
+      return [OWN_ACCOUNT];
     case 'database-given':
-      return [record.from, record.to];
+      return [operation.from, operation.to];
     case 'generation-frozen':
     case 'tile-sealed':
     case 'tile-divided':
@@ -42,12 +49,23 @@ function changedAccounts(
     case 'tiles-offloaded':
     case 'manifest-inlined':
     case 'manifest-dropped':
+    case 'transaction-ended':
+    case 'refresh-started':
+    case 'refresh-failed':
+    case 'bins-reopened':
+    case 'commits-fenced':
+    case 'erasure-progressed':
     case 'format-marked':
     case 'shards-fixed':
     case 'shards-added':
     case 'shard-owned':
       return [];
     default:
-      return [OWN_ACCOUNT];
+      return [operation.account];
   }
+}
+
+function tableChangedBy(effect: MutationEffect | undefined): TableId | undefined {
+  if (effect === undefined || effect.kind === 'view-refreshed') return undefined;
+  return effect.kind === 'type-changed' ? effect.change.table : effect.table;
 }

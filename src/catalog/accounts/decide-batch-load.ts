@@ -62,7 +62,6 @@ export function decideCreateBatchLoad(
   const finished = tasks.filter(isFinished).sort((a, b) => a.updatedMs - b.updatedMs);
   const surplus = Math.max(0, tasks.length + 1 - BATCH_LOADS_KEPT_MAX);
   return {
-    v: 1,
     kind: 'batch-load-created',
     id: generated.id,
     definition,
@@ -86,7 +85,7 @@ export function decideResumeBatchLoad(state: AccountState, id: string, atMs: num
     return validation(`The task could be resumed until ${until}.`);
   }
   const step = { status: 'PENDING_RESUME' as const, progress, faults: [], ...(place && { place }) };
-  return { v: 1, kind: 'batch-load-moved', id, step, atMs };
+  return { kind: 'batch-load-moved', id, step, atMs };
 }
 
 /** Does nothing if the task has finished or no longer exists. */
@@ -99,7 +98,6 @@ export function decideBatchLoadStep(
   if (task === undefined || isFinished(task)) return undefined;
   const message = step.message?.slice(0, RECORDED_MESSAGE_CHARS_MAX);
   return {
-    v: 1,
     kind: 'batch-load-moved',
     id,
     step: { ...step, ...(message && { message }) },

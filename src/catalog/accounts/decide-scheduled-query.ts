@@ -54,7 +54,6 @@ export function decideCreateScheduledQuery(
     );
   }
   return {
-    v: 1,
     kind: 'scheduled-query-created',
     id: `${name}-${generated.digits}`,
     definition,
@@ -73,12 +72,12 @@ export function decideSwitchScheduledQuery(
 ): Decision {
   const query = state.scheduledQueries.get(id);
   if (query === undefined || query.isEnabled === change.isEnabled) return undefined;
-  return { v: 1, kind: 'scheduled-query-switched', id, ...change };
+  return { kind: 'scheduled-query-switched', id, ...change };
 }
 
 export function decideDeleteScheduledQuery(state: AccountState, id: string): Decision {
   if (!state.scheduledQueries.has(id)) return undefined;
-  return { v: 1, kind: 'scheduled-query-deleted', id };
+  return { kind: 'scheduled-query-deleted', id };
 }
 
 /**
@@ -96,5 +95,5 @@ export function decideScheduledRun(
   if (isRecorded && run.run.runStatus.startsWith('AUTO')) return undefined;
   const failureReason = run.run.failureReason?.slice(0, RECORDED_MESSAGE_CHARS_MAX);
   const recorded = { ...run.run, ...(failureReason !== undefined && { failureReason }) };
-  return { v: 1, kind: 'scheduled-query-ran', id, ...run, run: recorded };
+  return { kind: 'scheduled-query-ran', id, ...run, run: recorded };
 }

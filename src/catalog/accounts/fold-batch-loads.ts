@@ -1,7 +1,7 @@
-/** Applies records to the batch load tasks of the catalog. */
+/** Applies operations to the batch load tasks of the catalog. */
 import { assertDefined, assertNever } from '../../base/assert.ts';
 import type { PersistentMap } from '../../base/collections/persistent-map.ts';
-import type { BatchLoadRecord } from '../log/records.ts';
+import type { BatchLoadOperation } from '../operations.ts';
 import {
   type BatchLoadEntry,
   isFinished,
@@ -21,11 +21,11 @@ const NO_PROGRESS: LoadProgress = {
   bytesMetered: 0,
 };
 
-export function foldBatchLoads(loads: BatchLoads, record: BatchLoadRecord): BatchLoads {
-  const { id } = record;
-  switch (record.kind) {
+export function foldBatchLoads(loads: BatchLoads, operation: BatchLoadOperation): BatchLoads {
+  const { id } = operation;
+  switch (operation.kind) {
     case 'batch-load-created': {
-      const { definition, model, clientToken, creator, forgotten, atMs } = record;
+      const { definition, model, clientToken, creator, forgotten, atMs } = operation;
       const kept = forgotten.reduce((left, each) => left.without(each), loads);
       return kept.with(id, {
         id,
@@ -42,14 +42,14 @@ export function foldBatchLoads(loads: BatchLoads, record: BatchLoadRecord): Batc
     }
     case 'batch-load-moved': {
       const { message: _, resumableUntilMs: __, ...entry } = batchLoadOf(loads, id);
-      const { step, atMs } = record;
+      const { step, atMs } = operation;
       const errors = isFinished(step) ? [] : mergeLoadErrors(entry.faults, step.faults);
       return loads.with(id, { ...entry, ...step, faults: errors, updatedMs: atMs });
     }
     case 'batch-load-forgotten':
       return loads.without(id);
     default:
-      return assertNever(record, 'record of a batch load');
+      return assertNever(operation, 'record of a batch load');
   }
 }
 

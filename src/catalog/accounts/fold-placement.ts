@@ -1,4 +1,4 @@
-/** Applies the records that move an account between cells. */
+/** Applies the operations that move an account between cells. */
 import { assertDefined } from '../../base/assert.ts';
 import type { DatabaseId, TableId, TileId } from '../../base/brand.ts';
 import { emptyTree, type TileCuts } from '../../tiles/api.ts';
@@ -9,7 +9,7 @@ import {
   type TableJson,
   tableFromJson,
 } from '../log/account-json.ts';
-import type { AccountPlaced, AccountReceived } from '../log/records.ts';
+import type { AccountPlaced, AccountReceived } from '../operations.ts';
 import type { AccountKey } from '../tables/entries.ts';
 import { type CompletedStatements, withCompleted } from '../transactions/completed-statements.ts';
 import type { Placement } from './placement.ts';
@@ -34,11 +34,11 @@ export function foldPlaced(
   return placed({ ...state, next: { ...state.next, table } }, account, placement);
 }
 
-export function foldReceived(state: CatalogState, record: AccountReceived): CatalogState {
-  const { account } = record;
+export function foldReceived(state: CatalogState, operation: AccountReceived): CatalogState {
+  const { account } = operation;
   const { text: start = '', ...placement } = assertDefined(state.placements.get(account), 'a move');
-  const text = start + record.text;
-  if (!record.isLast) return placed(state, account, { ...placement, text });
+  const text = start + operation.text;
+  if (!operation.isLast) return placed(state, account, { ...placement, text });
   return defined(placed(state, account, placement), account, JSON.parse(text));
 }
 

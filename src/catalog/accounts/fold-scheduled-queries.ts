@@ -1,8 +1,8 @@
-/** Applies records to the scheduled queries of the catalog. */
+/** Applies operations to the scheduled queries of the catalog. */
 import { assertDefined, assertNever } from '../../base/assert.ts';
 import type { PersistentMap } from '../../base/collections/persistent-map.ts';
 import { SCHEDULED_FAILURES_KEPT } from '../../base/limits/catalog.ts';
-import type { ScheduledQueryRan, ScheduledQueryRecord } from '../log/records.ts';
+import type { ScheduledQueryOperation, ScheduledQueryRan } from '../operations.ts';
 import { tagsOf } from '../tables/tags.ts';
 import type { ScheduledQueryEntry } from './scheduled-query.ts';
 
@@ -11,12 +11,12 @@ export type ScheduledQueries = PersistentMap<string, ScheduledQueryEntry>;
 
 export function foldScheduledQueries(
   queries: ScheduledQueries,
-  record: ScheduledQueryRecord,
+  operation: ScheduledQueryOperation,
 ): ScheduledQueries {
-  const { id } = record;
-  switch (record.kind) {
+  const { id } = operation;
+  switch (operation.kind) {
     case 'scheduled-query-created': {
-      const { definition, clientToken, creator, atMs } = record;
+      const { definition, clientToken, creator, atMs } = operation;
       return queries.with(id, {
         id,
         definition,
@@ -26,11 +26,11 @@ export function foldScheduledQueries(
         failedRuns: [],
         ...(clientToken !== undefined && { clientToken }),
         ...(creator !== undefined && { creator }),
-        tags: tagsOf(record.tags),
+        tags: tagsOf(operation.tags),
       });
     }
     case 'scheduled-query-switched': {
-      const { isEnabled, atMs } = record;
+      const { isEnabled, atMs } = operation;
       // Runs missed while the query was disabled are not backfilled.
       return queries.with(id, {
         ...scheduledQueryOf(queries, id),
@@ -39,11 +39,11 @@ export function foldScheduledQueries(
       });
     }
     case 'scheduled-query-ran':
-      return queries.with(id, afterRun(scheduledQueryOf(queries, id), record));
+      return queries.with(id, afterRun(scheduledQueryOf(queries, id), operation));
     case 'scheduled-query-deleted':
       return queries.without(id);
     default:
-      return assertNever(record, 'record of a scheduled query');
+      return assertNever(operation, 'record of a scheduled query');
   }
 }
 

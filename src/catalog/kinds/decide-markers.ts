@@ -1,8 +1,8 @@
-/** Derives the record by which a marker table follows any change of its owner, or of a view of that. */
+/** Derives the operation by which a marker table follows any change of its owner, or of a view of that. */
 import { markersOf } from '../../base/rows/metric-names.ts';
 import { type AccountState, findTable } from '../catalog-state.ts';
 import type { Decision } from '../decision.ts';
-import type { AccountRecord } from '../log/records.ts';
+import type { AccountOperation } from '../operations.ts';
 import { decideAlterTable } from '../tables/decide-alter-table.ts';
 import {
   decideDeleteTable,
@@ -13,31 +13,31 @@ import type { TableEntry } from '../tables/entries.ts';
 import { markerSettings } from './marker-tables.ts';
 
 interface Change {
-  readonly record: AccountRecord;
+  readonly operation: AccountOperation;
   readonly before: AccountState;
-  /** Returns a state to which the record has been applied. */
+  /** Returns a state to which the operation has been applied. */
   readonly after: () => AccountState;
   readonly atMs: number;
 }
 
 /** Returns undefined if there is no marker table, or if it lacks what has changed. */
-export function decideMarkers(change: Change): AccountRecord | undefined {
+export function decideMarkers(change: Change): AccountOperation | undefined {
   const decision = following(change);
   return decision instanceof Error ? undefined : decision;
 }
 
 function following(change: Change): Decision {
-  const { record, before, after, atMs } = change;
-  switch (record.kind) {
+  const { operation, before, after, atMs } = change;
+  switch (operation.kind) {
     case 'view-created':
     case 'table-updated':
-      return newSettings(after().tables.get(record.id), change);
+      return newSettings(after().tables.get(operation.id), change);
     case 'table-altered': {
-      const name = markerName(before.tables.get(record.id)!);
-      const own = record.change;
+      const name = markerName(before.tables.get(operation.id)!);
+      const own = operation.change;
       if (own.kind === 'rename-column' || own.kind === 'drop-column')
         return decideAlterTable(after(), { ...name, change: own }, atMs);
-      const renamed = own.kind === 'rename' ? after().tables.get(record.id) : undefined;
+      const renamed = own.kind === 'rename' ? after().tables.get(operation.id) : undefined;
       return (
         renamed &&
         decideAlterTable(
@@ -47,16 +47,16 @@ function following(change: Change): Decision {
         )
       );
     }
-    case 'table-restored':
-      return decideUndeleteTable(after(), markerName(before.tables.get(record.id)!));
+    case 'table-published':
+      return decideUndeleteTable(after(), markerName(before.tables.get(operation.id)!));
     case 'table-dropped':
     case 'table-deleted': {
-      const table = before.tables.get(record.id)!;
+      const table = before.tables.get(operation.id)!;
       if (table.view !== undefined) return newSettings(table, change);
       const state = after();
       // The markers of this name may be those of a newer table.
       if (table.droppedMs !== undefined || findTable(state, nameOf(table))) return undefined;
-      const keptMs = record.kind === 'table-dropped' ? record.atMs : undefined;
+      const keptMs = operation.kind === 'table-dropped' ? operation.atMs : undefined;
       return decideDeleteTable(state, markerName(table), keptMs);
     }
     default:

@@ -53,7 +53,6 @@ import { foldCatalog } from '../fold-catalog.ts';
 import { type AccountKey, OWN_ACCOUNT, type TableEntry } from '../tables/entries.ts';
 import { type Erasure, withRequest } from '../tiles/erasures.ts';
 import type { EpochKey } from '../tiles/read-set.ts';
-import { type Inserts, NO_INSERTS } from '../transactions/inserts.ts';
 import {
   type AccountJson,
   accountFromJson,
@@ -62,9 +61,12 @@ import {
   tableFromJson,
   tableToJson,
 } from './account-json.ts';
-import { markOfSnapshot, snapshotVersionOf } from './format-mark.ts';
+import { RECORDS_FORMAT } from './compatibility.ts';
+import { markOfSnapshot, snapshotVersionOf, TRANSACTION_FORMAT, withMark } from './format-mark.ts';
+import { decodeOperation } from './record-codec.ts';
 import { needsSnapshot12, needsSnapshot13 } from './record-versions.ts';
-import { type CatalogRecord, RECORDS_FORMAT } from './records.ts';
+import type { CatalogRecord } from './records.ts';
+import { type InsertsJson, insertsFromJson, insertsToJson } from './transactions-json.ts';
 
 // @format metadata-snapshot
 interface CatalogJson extends AccountJson {
@@ -85,14 +87,17 @@ interface CatalogJson extends AccountJson {
   /** Present from version 10 on. */
   readonly earlierShards?: readonly EarlierShards[];
   /** Optional in every version. Releases before 0.5.0 ignore it. */
-  readonly inserts?: Inserts;
+  readonly inserts?: InsertsJson;
   /** Present from version 13 on. */
   readonly placements?: readonly (readonly [AccountKey, Placement])[];
 }
 
 export const catalogModel: MetadataModel<CatalogState, CatalogRecord> = {
   initial: EMPTY_CATALOG,
-  fold: foldCatalog,
+  fold(state, record) {
+    const marked = record.kind === 'transaction' ? withMark(state, TRANSACTION_FORMAT) : state;
+    return foldCatalog(marked, decodeOperation(record));
+  },
   versions: {
     'database-created': 2,
     'database-updated': 2,
@@ -167,7 +172,7 @@ function toJson(
   const { [OWN_ACCOUNT]: own = accountToJson(EMPTY_ACCOUNT), ...others } = Object.fromEntries(
     [...state.accounts].map(([key, part]) => [key, accountToJson(part)]),
   );
-  const { open, committed, upserts = [] } = state.inserts;
+  const inserts = insertsToJson(state);
   return {
     ...own,
     tables: LazyArray.of(state.tables.values(), tableToJson),
@@ -182,7 +187,7 @@ function toJson(
     erasures: state.erasures,
     ...(state.placements.size > 0 && { placements: [...state.placements] }),
     ...(state.earlierShards.length > 0 && { earlierShards: state.earlierShards }),
-    ...(open.length + committed.length + upserts.length > 0 && { inserts: state.inserts }),
+    ...(inserts && { inserts }),
   };
 }
 
@@ -209,7 +214,7 @@ function fromJson(json: CatalogJson, version: number): CatalogState {
     changes: json.changes ?? [],
     epochs: new Map(json.epochs),
     erasures: json.erasures ?? erasuresOf(json.changes ?? []),
-    inserts: json.inserts ?? NO_INSERTS,
+    ...insertsFromJson(json.inserts),
     placements: new Map(json.placements),
     tables: PersistentMap.of(tables),
     tiles: tileIndexFromJson(json.tiles),

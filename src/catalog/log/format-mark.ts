@@ -13,20 +13,15 @@
  * no mark, and rely on the versions of single records (record-versions.ts).
  */
 import type { CatalogState } from '../catalog-state.ts';
-import { type CatalogRecord, TRANSACTION_FORMAT } from './records.ts';
 
+/** The first format that has a mark. */
+export const TRANSACTION_FORMAT = 11;
 /** The version of a marked state's snapshot is this much above its format. */
 const SNAPSHOT_VERSION_OFFSET = 2;
 
 /** Whether the metadata has to be marked before anything of this format is written. */
 export function lacksMark({ markedFormat }: CatalogState, format: number): boolean {
   return format >= TRANSACTION_FORMAT && format > markedFormat;
-}
-
-export function markOf(format: number): CatalogRecord {
-  return format === TRANSACTION_FORMAT
-    ? { v: 1, kind: 'transaction', records: [] }
-    : { v: format, kind: 'format-marked' };
 }
 
 export function withMark(state: CatalogState, format: number): CatalogState {

@@ -3,22 +3,35 @@
 import { isMarkerTable } from '../../base/rows/metric-names.ts';
 import { SLOT_DIMENSION } from '../../base/rows/names.ts';
 import type { CatalogState } from '../catalog-state.ts';
-import type { AccountRecord } from './records.ts';
+import type { AccountOperation } from '../operations.ts';
+import type { Feature } from './compatibility.ts';
 
-/** Such a record has version 2, and waits until no member of release 0.4.0 runs. */
-export function needsVersion2(record: AccountRecord): boolean {
-  switch (record.kind) {
+/** Release 0.4.0 refuses records of version 2, and 0.5.0 those of version 3. */
+export function recordVersionOf(operation: AccountOperation): 1 | 2 | 3 {
+  if (operation.kind === 'view-created' && operation.materialization?.isDownsampled) return 3;
+  return needsVersion2(operation) ? 2 : 1;
+}
+
+/** Returns the feature that has to be allowed before the operation is appended, if there is one. */
+export function featureNeededBy(operation: AccountOperation): Feature | undefined {
+  const version = recordVersionOf(operation);
+  if (version === 1) return undefined;
+  return version === 2 ? 'extended-definitions' : 'downsampled-views';
+}
+
+function needsVersion2(operation: AccountOperation): boolean {
+  switch (operation.kind) {
     case 'database-created':
     case 'database-updated':
-      return record.retention !== undefined;
+      return operation.retention !== undefined;
     case 'table-created':
-      return isMarkerTable(record.name);
-    case 'table-restore-started':
-      return record.definition.schema.traits !== undefined || isMarkerTable(record.name);
+      return isMarkerTable(operation.name);
+    case 'table-staged':
+      return operation.definition.schema.traits !== undefined || isMarkerTable(operation.name);
     case 'table-updated':
-      return (record.traits ?? record.extended) !== undefined;
+      return (operation.traits ?? operation.extended) !== undefined;
     case 'view-created':
-      return record.materialization?.calendar !== undefined;
+      return operation.materialization?.calendar !== undefined;
     default:
       return false;
   }

@@ -9,8 +9,8 @@ import { type AccountState, findTable, tableOf } from '../catalog-state.ts';
 import type { Decision } from '../decision.ts';
 import { changedAccount } from '../fold-account.ts';
 import { checkedPart } from '../kinds/marker-tables.ts';
-import type { TableChange } from '../log/records.ts';
 import { missingDatabase } from '../missing.ts';
+import type { TableChange } from '../operations.ts';
 import { decideCreateView, decideDropView, kindOfTable } from '../views/decide-view.ts';
 import { dependencyError } from '../views/view-dependencies.ts';
 import { attributeNameError, dimensionNameError } from './column-names.ts';
@@ -35,13 +35,13 @@ export function decideAlterTable(
   if (table instanceof ServiceError) return table;
   const change = checkedChange(state, table, requested);
   if (change === undefined || change instanceof ServiceError) return change;
-  const record = { v: 1, kind: 'table-altered', id: table.id, change, atMs } as const;
-  const after = tableOf(changedAccount(state, record), table.id);
+  const operation = { kind: 'table-altered', id: table.id, change, atMs } as const;
+  const after = tableOf(changedAccount(state, operation), table.id);
   const refused =
     'column' in change
       ? `Column '${change.column}' cannot be renamed or dropped`
       : 'The table cannot be renamed';
-  return dependencyError(state, { before: table, after }, refused) ?? record;
+  return dependencyError(state, { before: table, after }, refused) ?? operation;
 }
 
 /** Returns the change with canonical column names, or undefined if it is a no-op. */

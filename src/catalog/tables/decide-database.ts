@@ -8,8 +8,8 @@ import { tableNameError } from '../../base/rows/names.ts';
 import type { CreateDatabase } from '../catalog.ts';
 import type { AccountState } from '../catalog-state.ts';
 import type { Decision } from '../decision.ts';
-import type { CatalogRecord } from '../log/records.ts';
 import { missingDatabase } from '../missing.ts';
+import type { DatabaseGiven } from '../operations.ts';
 import { isMaterialized } from '../views/materialized-views.ts';
 import type { Retention } from './entries.ts';
 import { checkTags } from './tags.ts';
@@ -31,7 +31,7 @@ export function decideCreateDatabase(
   if (taken !== undefined) return taken;
   const id = state.next.database;
   const settings = { name, tags, ...generated, ...(retention && { retention }) };
-  return { v: 1, kind: 'database-created', id, isSeparate: true, ...settings };
+  return { kind: 'database-created', id, isSeparate: true, ...settings };
 }
 
 /** Returns an error if the name is taken or the account's database quota is reached. */
@@ -55,7 +55,7 @@ export function decideUpdateDatabase(
   const database = state.databases.get(name);
   if (database === undefined) return missingDatabase(name);
   if (database.kmsKeyArn === generated.kmsKeyArn) return undefined;
-  return { v: 1, kind: 'database-updated', id: database.id, ...generated };
+  return { kind: 'database-updated', id: database.id, ...generated };
 }
 
 export function decideDefaultRetention(
@@ -68,7 +68,7 @@ export function decideDefaultRetention(
   if (database === undefined) return missingDatabase(name);
   if (JSON.stringify(database.retention) === JSON.stringify(retention)) return undefined;
   const { id, kmsKeyArn } = database;
-  return { v: 1, kind: 'database-updated', id, kmsKeyArn, retention: retention ?? null, atMs };
+  return { kind: 'database-updated', id, kmsKeyArn, retention: retention ?? null, atMs };
 }
 
 export function decideDeleteDatabase(state: AccountState, name: string): Decision {
@@ -76,21 +76,21 @@ export function decideDeleteDatabase(state: AccountState, name: string): Decisio
   if (database === undefined) return missingDatabase(name);
   return database.tables.size > 0
     ? validation(`The database ${name} contains tables and cannot be deleted.`)
-    : { v: 1, kind: 'database-deleted', id: database.id };
+    : { kind: 'database-deleted', id: database.id };
 }
 
 export function decideGiveDatabase(
   source: AccountState,
   target: AccountState,
   name: string,
-): Decision<CatalogRecord> {
+): Decision<DatabaseGiven> {
   const database = source.databases.get(name);
   if (database === undefined) return missingDatabase(name);
   if (source.account === target.account) return undefined;
   const { id } = database;
   const given = { id, from: source.account, to: target.account };
   const error = conflictOrQuotaError(target, name) ?? crossingViewError(source, name);
-  return error ?? { v: 1, kind: 'database-given', ...given };
+  return error ?? { kind: 'database-given', ...given };
 }
 
 /** A materialized view and its source must belong to the same account. */

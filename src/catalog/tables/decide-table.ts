@@ -40,7 +40,6 @@ export function decideCreateTable(
   const taken = takenError(state, database, name);
   if (taken !== undefined) return taken;
   return {
-    v: 1,
     kind: 'table-created',
     id: state.next.table,
     database: database.id,
@@ -88,7 +87,6 @@ export function decideUpdateTable(
   if (partitionKey instanceof ServiceError) return partitionKey;
   if (!retention && !magneticWrites && !partitionKey && !traits) return undefined;
   return {
-    v: 1,
     kind: 'table-updated',
     id: table.id,
     ...(retention && retentionChange(table, retention, atMs)),
@@ -139,8 +137,8 @@ export function decideDeleteTable(
   const refused = `Table ${name.database}.${name.table} cannot be deleted`;
   const error = dependencyError(state, { before: table }, refused);
   if (error !== undefined) return error;
-  if (keptMs === undefined || isPlainView(table)) return { v: 1, kind: 'table-deleted', id };
-  return { v: 1, kind: 'table-dropped', id, atMs: keptMs };
+  if (keptMs === undefined || isPlainView(table)) return { kind: 'table-deleted', id };
+  return { kind: 'table-dropped', id, atMs: keptMs };
 }
 
 /** Restores the most recently deleted table with this name. */
@@ -161,7 +159,7 @@ export function decideUndeleteTable(state: AccountState, name: TableName): Decis
   );
   const last = dropped.sort((a, b) => (a.droppedMs ?? 0) - (b.droppedMs ?? 0)).at(-1);
   if (last !== undefined) {
-    return lostSourceError(state, last) ?? { v: 1, kind: 'table-restored', id: last.id };
+    return lostSourceError(state, last) ?? { kind: 'table-published', id: last.id };
   }
   return validation(`There is no deleted table ${name.database}.${name.table} to bring back.`);
 }
@@ -180,13 +178,13 @@ function lostSourceError(state: AccountState, { materialization }: TableEntry) {
 /** Permanently removes a soft-deleted table. */
 export function decideForgetTable(state: AccountState, id: TableId): Decision {
   const isDropped = state.tables.get(id)?.droppedMs !== undefined;
-  return isDropped ? { v: 1, kind: 'table-deleted', id } : undefined;
+  return isDropped ? { kind: 'table-deleted', id } : undefined;
 }
 
 export function decideDiscardTable(state: AccountState, id: TableId): Decision {
   const table = state.tables.get(id);
   if (table === undefined || dependencyError(state, { before: table }, '')) return undefined;
-  return { v: 1, kind: 'table-deleted', id };
+  return { kind: 'table-deleted', id };
 }
 
 /**

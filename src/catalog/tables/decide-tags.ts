@@ -4,8 +4,8 @@ import { ServiceError, validation } from '../../base/errors.ts';
 import { parseArn } from '../arn.ts';
 import { type AccountState, findTable } from '../catalog-state.ts';
 import type { Decision } from '../decision.ts';
-import type { TaggedResource } from '../log/records.ts';
 import { missingResource } from '../missing.ts';
+import type { TaggedResource } from '../operations.ts';
 import type { Tags } from './entries.ts';
 import { checkTags, type TagChange } from './tags.ts';
 
@@ -60,5 +60,5 @@ export function decideTags(state: AccountState, request: TagRequest): Decision {
   const set = request.set.filter(({ key, value }) => tags.get(key) !== value);
   const removed = request.removed.filter((key) => tags.has(key));
   if (set.length + removed.length === 0) return undefined;
-  return { v: 1, kind: 'tags-changed', resource, set, removed };
+  return { kind: 'tags-changed', resource, set, removed };
 }

@@ -16,13 +16,13 @@ import type { TableId } from '../../base/brand.ts';
 import { SCHEMA_PIECE_CHARS_MAX } from '../../base/limits/catalog.ts';
 import type { CatalogState } from '../catalog-state.ts';
 import type { Decision } from '../decision.ts';
-import type { CatalogRecord } from '../log/records.ts';
+import type { Operation } from '../operations.ts';
 import { checkAdditions, type ExtendOutcome, missingFrom } from './schema-additions.ts';
 import type { SchemaAdditions } from './table-schema.ts';
 
 export interface ExtenderPort {
   state(): CatalogState;
-  change(decide: (state: CatalogState) => Decision<CatalogRecord>): Promise<CatalogState>;
+  change(decide: (state: CatalogState) => Decision<Operation>): Promise<CatalogState>;
 }
 
 interface PendingRequest {
@@ -32,8 +32,8 @@ interface PendingRequest {
 }
 
 interface BatchDecision {
-  readonly decision: Decision<CatalogRecord>;
-  /** Outcomes for the waiting requests that fitted into the record. */
+  readonly decision: Decision<Operation>;
+  /** Outcomes for the waiting requests that fitted into the operation. */
   readonly outcomes: readonly ExtendOutcome[];
 }
 
@@ -135,7 +135,7 @@ function decideBatch(
     decision:
       accepted.length === 0
         ? undefined
-        : { v: 1, kind: 'schema-extended', table, additions: merged(accepted) },
+        : { kind: 'schema-extended', table, additions: merged(accepted) },
     outcomes: rejections.map((error) => error ?? extended),
   };
 }

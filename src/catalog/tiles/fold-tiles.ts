@@ -1,5 +1,5 @@
 /**
- * Applies records to the tile index. Throws if the result would break an invariant of the index.
+ * Applies operations to the tile index. Throws if the result would break an invariant of the index.
  */
 import { assert, assertDefined, assertNever } from '../../base/assert.ts';
 import type { Nanos, TileId } from '../../base/brand.ts';
@@ -9,89 +9,91 @@ import {
   type TileIndex,
   tileObjectFromJson,
 } from '../../tiles/api.ts';
-import type { TileRecord, TileSealedRecord } from '../log/records.ts';
+import type { TileOperation, TileSealed } from '../operations.ts';
 import { manifestOf } from './offloading.ts';
 
-/** The part of the catalog's state that records about tiles change. */
+/** The part of the catalog's state that operations about tiles change. */
 interface TileState {
   readonly tiles: TileIndex;
   readonly next: { readonly tile: TileId };
 }
 
-export function foldTiles<State extends TileState>(state: State, record: TileRecord): State {
-  const tiles = changed(state.tiles, record);
-  const allocated = newIds(record);
+export function foldTiles<State extends TileState>(state: State, operation: TileOperation): State {
+  const tiles = changed(state.tiles, operation);
+  const allocated = newIds(operation);
   for (const id of allocated) assert(id >= state.next.tile, `tile id ${id} is given twice`);
   const next = allocated.reduce((most, id) => Math.max(most, id + 1), state.next.tile);
   return { ...state, tiles, next: { ...state.next, tile: next as TileId } };
 }
 
-function changed(tiles: TileIndex, record: TileRecord): TileIndex {
-  switch (record.kind) {
+function changed(tiles: TileIndex, operation: TileOperation): TileIndex {
+  switch (operation.kind) {
     case 'generation-opened':
-      return tiles.withGeneration(record);
+      return tiles.withGeneration(operation);
     case 'generation-frozen':
-      return tiles.withFrozen(record);
+      return tiles.withFrozen(operation);
     case 'tile-cut':
       return tiles.withCut({
-        tile: record.tile,
-        at: BigInt(record.at) as Nanos,
-        spaceCuts: record.spaceCuts.map(BigInt),
-        above: record.above,
+        tile: operation.tile,
+        at: BigInt(operation.at) as Nanos,
+        spaceCuts: operation.spaceCuts.map(BigInt),
+        above: operation.above,
       });
     case 'tile-sealed':
-      return withSealed(tiles, record);
-    case 'rows-changed':
-      return record.tiles.reduce(
+      return withSealed(tiles, operation);
+    case 'mutation-committed':
+    case 'objects-added':
+      return operation.tiles.reduce(
         (all, each) => withSealed(all, { ...each, generations: [] }),
         tiles,
       );
     case 'tile-divided': {
-      const cuts = record.cuts.map((cut) => BigInt(cut) as Nanos);
-      return tiles.withDivided({ tile: record.tile, cuts, above: record.above });
+      const cuts = operation.cuts.map((cut) => BigInt(cut) as Nanos);
+      return tiles.withDivided({ tile: operation.tile, cuts, above: operation.above });
     }
     case 'tiles-merged':
-      return assertDefined(
-        tiles.withMerge({ ...record, freezes: record.v === 2 }),
-        'tiles that can be merged',
-      );
+      return assertDefined(tiles.withMerge(operation), 'tiles that can be merged');
     case 'tiles-offloaded':
-      return tiles.withOffloaded(manifestOf(record));
+      return tiles.withOffloaded(manifestOf(operation));
     case 'manifest-dropped':
-      return tiles.withoutManifest(record.key, record.tile);
+      return tiles.withoutManifest(operation.key, operation.tile);
     case 'manifest-inlined': {
-      const manifest = assertDefined(tiles.manifests.get(record.key), `manifest ${record.key}`);
-      return tiles.withInlined(record.key, manifestTreeOf(record.contents, manifest));
+      const manifest = assertDefined(
+        tiles.manifests.get(operation.key),
+        `manifest ${operation.key}`,
+      );
+      return tiles.withInlined(operation.key, manifestTreeOf(operation.contents, manifest));
     }
     default:
-      return assertNever(record, 'tile record');
+      return assertNever(operation, 'tile operation');
   }
 }
 
-function withSealed(tiles: TileIndex, change: Omit<TileSealedRecord, 'v' | 'kind'>): TileIndex {
+function withSealed(tiles: TileIndex, change: Omit<TileSealed, 'kind'>): TileIndex {
   const { added, deleted = [] } = change;
   const rows = deleted.map((json) => deletedRowsFromJson(json));
   return tiles.withSealed({ ...change, added: added.map(tileObjectFromJson), deleted: rows });
 }
 
-/** The ids of tiles and generations that the record uses for the first time. */
-function newIds(record: TileRecord): readonly number[] {
-  switch (record.kind) {
+/** The ids of tiles and generations that the operation uses for the first time. */
+function newIds(operation: TileOperation): readonly number[] {
+  switch (operation.kind) {
     case 'generation-opened':
-      return [record.generation];
+      return [operation.generation];
     case 'tile-cut':
     case 'tile-divided':
-      return record.above;
+      return operation.above;
     case 'manifest-dropped':
-      return [record.tile];
+      return [operation.tile];
     case 'generation-frozen':
     case 'tile-sealed':
-    case 'rows-changed':
+    case 'mutation-committed':
+    case 'objects-added':
     case 'tiles-merged':
     case 'tiles-offloaded':
     case 'manifest-inlined':
       return [];
     default:
-      return assertNever(record, 'tile record');
+      return assertNever(operation, 'tile operation');
   }
 }

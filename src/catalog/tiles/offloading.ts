@@ -1,4 +1,4 @@
-/** Builds and reads the record by which a manifest replaces tiles (tiles/manifest.ts). */
+/** Builds and reads the operation by which a manifest replaces tiles (tiles/manifest.ts). */
 import type { Nanos } from '../../base/brand.ts';
 import {
   entriesOf,
@@ -7,17 +7,16 @@ import {
   manifestToJson,
   type TileIndex,
 } from '../../tiles/api.ts';
-import type { TilesOffloaded } from '../log/records.ts';
+import type { TilesOffloaded } from '../operations.ts';
 import type { ReadSet } from './read-set.ts';
 
-export function offloadRecord(
+export function offloadOperation(
   manifest: Manifest,
   read: ReadSet,
   replaced: readonly Manifest[],
 ): TilesOffloaded {
   const { spaceLo, spaceHi, timeLo, timeHi } = manifest.rectangle;
   return {
-    v: 1,
     kind: 'tiles-offloaded',
     read,
     rectangle: [`${spaceLo}`, `${spaceHi}`, `${timeLo}`, `${timeHi}`],
@@ -37,16 +36,16 @@ export function manifestOf({ read, rectangle: bounds, manifest }: TilesOffloaded
 }
 
 /**
- * Whether the record's rectangle still has exactly the tiles and manifests that its author read,
+ * Whether the operation's rectangle still has exactly the tiles and manifests that its author read,
  * and no generations. The versions of tiles cover neither.
  */
-export function isSpanUnchanged(index: TileIndex, record: TilesOffloaded): boolean {
-  const span = index.spanAt(record.read.table, manifestOf(record).rectangle);
+export function isSpanUnchanged(index: TileIndex, operation: TilesOffloaded): boolean {
+  const span = index.spanAt(operation.read.table, manifestOf(operation).rectangle);
   if (span === undefined) return false;
   const { tiles, manifests } = entriesOf(span);
   return (
     tiles.every(({ active, frozen }) => active === undefined && frozen.length === 0) &&
-    tiles.map(({ id }) => id).join() === record.read.tiles.map(([id]) => id).join() &&
-    manifests.map(({ key }) => key).join() === record.replaced.join()
+    tiles.map(({ id }) => id).join() === operation.read.tiles.map(([id]) => id).join() &&
+    manifests.map(({ key }) => key).join() === operation.replaced.join()
   );
 }

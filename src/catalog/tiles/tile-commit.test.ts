@@ -4,7 +4,8 @@ import { newIngest } from '../../../test/support/components/new-ingest.ts';
 import { assertDefined } from '../../base/assert.ts';
 import type { Nanos, ShardId } from '../../base/brand.ts';
 import { type TileObject, tileObjectToJson } from '../../tiles/api.ts';
-import { catalogModel, type ReadSet, readSetOf, type TileRecord } from '../api.ts';
+import { type ReadSet, readSetOf, type TileOperation } from '../api.ts';
+import { foldCatalog } from '../fold-catalog.ts';
 import { CommitConflict } from './tile-commit.ts';
 
 const SHARD = 0 as ShardId;
@@ -38,21 +39,21 @@ async function newWorld() {
   await write('host');
   const table = world.table().id;
   const { id: tile } = assertDefined(catalog.state.tiles.within(table)[0], 'a tile');
-  await catalog.changeTiles(() => ({ v: 1, kind: 'generation-frozen', tile }));
+  await catalog.commit(() => ({ kind: 'generation-frozen', tile }));
   const { frozen: generations } = assertDefined(catalog.state.tiles.tile(tile), 'the tile');
-  const seal = (read: ReadSet): TileRecord => {
+  const seal = (read: ReadSet): TileOperation => {
     const added = [objectJson('sealed')];
-    return { v: 1, kind: 'tile-sealed', tile, generations, removed: [], added, read };
+    return { kind: 'tile-sealed', tile, generations, removed: [], added, read };
   };
-  const mutation = (change: Pick<TileRecord & { kind: 'tile-sealed' }, 'removed' | 'added'>) =>
-    ({ v: 1, kind: 'rows-changed', rows: 1, atMs: 0, tiles: [{ tile, ...change }] }) as const;
+  const mutation = (change: Pick<TileOperation & { kind: 'tile-sealed' }, 'removed' | 'added'>) =>
+    ({ kind: 'mutation-committed', rows: 1, atMs: 0, tiles: [{ tile, ...change }] }) as const;
   return {
     ...world,
     write,
     seal,
     mutation,
     read: () => readSetOf(catalog.state, { table, tiles: [tile], shard: SHARD }),
-    commit: (record: TileRecord) => catalog.changeTiles(() => record),
+    commit: (record: TileOperation) => catalog.commit(() => record),
   };
 }
 
@@ -89,7 +90,7 @@ describe('a seal', () => {
     const { read, seal, commit, mutation, catalog } = await newWorld();
     const record = seal(read());
     await commit(mutation({ removed: [], added: [objectJson('restored')] }));
-    expect(() => catalogModel.fold(catalog.state, record)).toThrow(CommitConflict);
+    expect(() => foldCatalog(catalog.state, record)).toThrow(CommitConflict);
   });
 });
 

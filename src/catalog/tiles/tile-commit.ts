@@ -13,12 +13,18 @@ import type { ShardId, TableId, TileId } from '../../base/brand.ts';
 import { isHiddenColumn } from '../../base/rows/hidden-columns.ts';
 import { storedIn, type TileObject, tileVersion } from '../../tiles/api.ts';
 import { type CatalogState, tableOf } from '../catalog-state.ts';
-import type { TileRecord } from '../log/records.ts';
+import type {
+  SingleOperation,
+  TableOperation,
+  TileDifference,
+  TileOperation,
+  TransactionEnded,
+} from '../operations.ts';
 import { ATTRIBUTE_COLUMN_FIRST } from '../tables/schema-columns.ts';
 import { isSpanUnchanged } from './offloading.ts';
 import type { EpochKey, ReadSet } from './read-set.ts';
 
-/** Thrown for a record whose read set is stale. The writer retries from the new state. */
+/** Thrown for an operation whose read set is stale. The writer retries from the new state. */
 export class CommitConflict extends Error {
   override readonly name = 'CommitConflict';
 }
@@ -45,12 +51,28 @@ function versionOf({ tiles }: CatalogState, id: TileId): string {
   return tile === undefined ? 'gone' : tileVersion(tile);
 }
 
-/** Returns the tiles whose objects or generations the record changes. */
-export function tilesOf(record: TileRecord): readonly TileId[] {
-  if (record.kind === 'rows-changed') return record.tiles.map(({ tile }) => tile);
-  if (record.kind === 'tiles-offloaded') return record.read.tiles.map(([id]) => id);
-  if (record.kind === 'manifest-inlined' || record.kind === 'manifest-dropped') return [];
-  return record.kind === 'tiles-merged' ? [record.a, record.b] : [record.tile];
+/** Returns the tiles whose objects or generations the operation changes. */
+export function tilesOf(operation: TableOperation): readonly TileId[] {
+  switch (operation.kind) {
+    case 'generation-opened':
+    case 'generation-frozen':
+    case 'tile-cut':
+    case 'tile-divided':
+      return [operation.tile];
+    case 'tiles-merged':
+      return [operation.a, operation.b];
+    case 'tiles-offloaded':
+      return operation.read.tiles.map(([id]) => id);
+    default:
+      return differencesIn(operation).map(({ tile }) => tile);
+  }
+}
+
+/** Returns how the operation replaces objects, if it does. */
+export function differencesIn(operation: SingleOperation): readonly TileDifference[] {
+  if (operation.kind === 'tile-sealed') return [operation];
+  const hasTiles = operation.kind === 'mutation-committed' || operation.kind === 'objects-added';
+  return hasTiles ? operation.tiles : [];
 }
 
 /** Returns whether no epoch of the read set has been raised since. */
@@ -62,14 +84,17 @@ export function areEpochsCurrent(
 }
 
 /**
- * Throws CommitConflict unless the record's read set still holds. Records of releases before the
+ * Throws CommitConflict unless the operation's read set still holds. Records of releases before the
  * commit protocol have none.
  *
  * Snapshots that such a release has written lack the epochs. So only epochs that both the author
  * and this process know are compared here, and the author calls areEpochsCurrent() as well.
  */
-export function checkReadSet(state: CatalogState, record: TileRecord): void {
-  const { read } = record;
+export function checkReadSet(
+  state: CatalogState,
+  operation: TileOperation | TransactionEnded,
+): void {
+  const { read } = operation;
   if (read === undefined) return;
   if (!state.tables.has(read.table)) throw new CommitConflict(`table ${read.table} is gone`);
   for (const [key, epoch] of read.epochs) {
@@ -79,22 +104,20 @@ export function checkReadSet(state: CatalogState, record: TileRecord): void {
   for (const [id, version] of read.tiles) {
     if (versionOf(state, id) !== version) throw new CommitConflict(`tile ${id} has changed`);
   }
-  if (record.kind === 'tiles-offloaded' && !isSpanUnchanged(state.tiles, record)) {
+  if (operation.kind === 'tiles-offloaded' && !isSpanUnchanged(state.tiles, operation)) {
     throw new CommitConflict('the tiles to be offloaded have changed');
   }
-  for (const object of removedBy(state, record)) {
+  for (const object of removedBy(state, operation)) {
     if (!isWithinSchema(object, read.schema)) {
       throw new CommitConflict(`object ${object.key} has columns of a newer schema`);
     }
   }
 }
 
-function removedBy({ tiles }: CatalogState, record: TileRecord): readonly TileObject[] {
-  const changes =
-    record.kind === 'rows-changed' ? record.tiles : 'removed' in record ? [record] : [];
-  return changes.flatMap(({ tile: id, removed }) => {
-    const tile = tiles.tile(id);
-    return tile === undefined ? [] : storedIn(tile).filter(({ key }) => removed.includes(key));
+function removedBy({ tiles }: CatalogState, operation: TableOperation): readonly TileObject[] {
+  return differencesIn(operation).flatMap(({ tile: id, removed }) => {
+    const [tile, keys] = [tiles.tile(id), new Set(removed)];
+    return tile === undefined ? [] : storedIn(tile).filter(({ key }) => keys.has(key));
   });
 }
 

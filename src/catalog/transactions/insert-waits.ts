@@ -1,4 +1,4 @@
-/** Lets writes and mutations wait for the INSERTs whose rows they have met. */
+/** Lets writes and mutations wait for the transactions whose rows or table locks they have met. */
 import { LOCK_WAIT_MS_MAX } from '../../base/limits/write.ts';
 import { type Timers, within } from '../../host/timers.ts';
 import type { Catalog } from '../catalog.ts';
@@ -12,7 +12,10 @@ export async function untilInsertsEnd(
   { catalog, timers }: { readonly catalog: Catalog; readonly timers: Pick<Timers, 'after'> },
   ids: readonly string[],
 ): Promise<boolean> {
-  const haveEnded = () => ids.every((id) => !openInsert(catalog.state.inserts, id));
+  const haveEnded = () => {
+    const { inserts, locks } = catalog.state;
+    return ids.every((id) => !openInsert(inserts, id) && !locks.some((lock) => lock.id === id));
+  };
   if (haveEnded()) return true;
   let unsubscribe = (): void => {};
   const ended = new Promise<boolean>((resolve) => {

@@ -24,8 +24,6 @@ export interface OpenInsert {
   readonly key?: string;
   /** Present if the statement has created the table. */
   readonly createsTable?: true;
-  /** Present if the entry has no rows, and only makes the table's writes wait (write-pause.ts). */
-  readonly isPause?: true;
   /** Present for ON CONFLICT DO UPDATE, whose rollback restores the rows that it has replaced. */
   readonly isUpsert?: true;
   /** The measure names that its rows add to the table. */
@@ -60,33 +58,27 @@ export interface Inserts {
   readonly upserts?: readonly (readonly [table: TableId, id: string])[];
 }
 
-export type InsertStep =
-  /** Opens a run, or replaces the entry with its id. */
-  | { readonly kind: 'open'; readonly insert: OpenInsert }
-  /** Ends a run, after a commit or a rollback. */
-  | { readonly kind: 'end'; readonly id: string; readonly committed?: CommittedInsert };
-
 export const NO_INSERTS: Inserts = { open: [], committed: [] };
 
-/** A step always applies, because a snapshot of 0.4.0 may have lost the run that it refers to. */
-export function withInsertStep(inserts: Inserts, step: InsertStep): Inserts {
+/** Opens a run, or replaces the entry with its id. */
+export function withOpenInsert(inserts: Inserts, insert: OpenInsert): Inserts {
+  return { ...inserts, open: [...inserts.open.filter(({ id }) => id !== insert.id), insert] };
+}
+
+/** Ends a run, after a commit or a rollback. */
+export function withEndedInsert(
+  inserts: Inserts,
+  id: string,
+  done: CommittedInsert | undefined,
+): Inserts {
   const { open, committed, upserts } = inserts;
-  if (step.kind === 'open') {
-    return { ...inserts, open: [...open.filter(({ id }) => id !== step.insert.id), step.insert] };
-  }
-  const ended = openInsert(inserts, step.id);
+  const ended = openInsert(inserts, id);
   return {
     ...inserts,
     ...(ended?.isUpsert && { upserts: [...new Map(upserts).set(ended.table, ended.id)] }),
-    open: open.filter(({ id }) => id !== step.id),
-    committed: step.committed
-      ? [...committed, step.committed].slice(-CHANGES_REMEMBERED_MAX)
-      : committed,
+    open: open.filter((insert) => insert.id !== id),
+    committed: done ? [...committed, done].slice(-CHANGES_REMEMBERED_MAX) : committed,
   };
-}
-
-export function insertRecord(insertStep: InsertStep, atMs: number) {
-  return { v: 1, kind: 'rows-changed', rows: 0, atMs, tiles: [], insertStep } as const;
 }
 
 /** Notes that hot rows of these times have been sealed, which may be those of any run of the table. */
@@ -96,7 +88,7 @@ export function withSealedRows(
   times: readonly MsRange[],
 ): Inserts {
   const open = inserts.open.map((insert) =>
-    insert.table === table && insert.sealed && !insert.isPause
+    insert.table === table && insert.sealed
       ? { ...insert, sealed: unionOf([...insert.sealed, ...times], INSERT_SEALED_RANGES_MAX) }
       : insert,
   );

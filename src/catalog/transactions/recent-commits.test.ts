@@ -1,8 +1,7 @@
 import { expect, test } from 'vitest';
 import type { LogIndex, TableId } from '../../base/brand.ts';
 import { EMPTY_CATALOG } from '../catalog-state.ts';
-import type { SingleRecord } from '../log/records.ts';
-import { insertRecord } from './inserts.ts';
+import type { SingleOperation } from '../operations.ts';
 import { RecentCommits } from './recent-commits.ts';
 
 const [TABLE, OTHER] = [1, 2] as TableId[] as [TableId, TableId];
@@ -11,14 +10,14 @@ function newLog(start: number, endedMax?: number) {
   const recent = new RecentCommits(start as LogIndex, endedMax);
   let index = start;
   const add = (record: object, state = EMPTY_CATALOG) =>
-    recent.add(state, record as SingleRecord, index++ as LogIndex);
+    recent.add(state, record as SingleOperation, index++ as LogIndex);
   return {
     end(id: string, table = TABLE) {
       const inserts = { open: [{ id, table, member: '' }], committed: [] };
-      add(insertRecord({ kind: 'end', id }, 0), { ...EMPTY_CATALOG, inserts });
+      add({ kind: 'transaction-ended', id }, { ...EMPTY_CATALOG, inserts });
     },
     seal: () => add({ kind: 'tile-sealed', read: { table: TABLE }, changed: [[0, 1]] }),
-    mutate: () => add({ kind: 'rows-changed', read: { table: TABLE }, tiles: [{}] }),
+    mutate: () => add({ kind: 'mutation-committed', read: { table: TABLE }, tiles: [{}] }),
     since: (position: number, table = TABLE) => recent.since(table, position as LogIndex),
   };
 }

@@ -8,7 +8,7 @@
 import type { LogIndex, TableId } from '../../base/brand.ts';
 import { ENDED_INSERTS_REMEMBERED_MAX } from '../../base/limits/write.ts';
 import type { CatalogState } from '../catalog-state.ts';
-import type { SingleRecord } from '../log/records.ts';
+import type { SingleOperation } from '../operations.ts';
 import { type OpenInsert, openInsert } from './inserts.ts';
 
 /** What has happened to a table since a position in the metadata log. */
@@ -44,16 +44,16 @@ export class RecentCommits {
     this.#endedMax = endedMax;
   }
 
-  /** `before` is the state to which the record was applied. */
-  add(before: CatalogState, record: SingleRecord, index: LogIndex): void {
-    if (record.kind === 'of-account') this.add(before, record.record, index);
-    else if (record.kind === 'table-deleted') this.#tables.delete(record.id);
-    else if (record.kind === 'tile-sealed') {
-      if (record.read && record.changed) this.#of(record.read.table).sealedAt = index;
-    } else if (record.kind === 'rows-changed') {
-      const { read, tiles, insertStep: step } = record;
+  /** `before` is the state to which the operation was applied. */
+  add(before: CatalogState, operation: SingleOperation, index: LogIndex): void {
+    if (operation.kind === 'table-deleted') this.#tables.delete(operation.id);
+    else if (operation.kind === 'tile-sealed') {
+      if (operation.read && operation.changed) this.#of(operation.read.table).sealedAt = index;
+    } else if (operation.kind === 'mutation-committed') {
+      const { read, tiles } = operation;
       if (read && tiles.length > 0) this.#of(read.table).mutatedAt = index;
-      const insert = step?.kind === 'end' ? openInsert(before.inserts, step.id) : undefined;
+    } else if (operation.kind === 'transaction-ended') {
+      const insert = openInsert(before.inserts, operation.id);
       if (insert !== undefined) this.#addEnded(insert, index);
     }
   }

@@ -59,12 +59,10 @@ export function decideCreateView(
   const table = decideCreateTable(state, { ...name, retention }, atMs);
   if (table instanceof Error) return table;
   assert(table?.kind === 'table-created', 'a table is created');
-  const record = { ...table, kind: 'view-created', view, comment } as const;
-  if (materialized === undefined) return record;
+  const operation = { ...table, kind: 'view-created', view, comment } as const;
+  if (materialized === undefined) return operation;
   const bins = newMaterialization(state, materialized, table.retention, atMs);
-  return bins instanceof Error
-    ? bins
-    : { ...record, ...bins, ...(materialized.isDownsampled && { v: 3 }) };
+  return bins instanceof Error ? bins : { ...operation, ...bins };
 }
 
 /** A result may have names that a table's schema reserves, such as measure_name. */
@@ -104,21 +102,20 @@ function replaced(
   if (error !== undefined) return error;
   if (materialized === undefined) {
     const change = { kind: 'define-view', view, comment } as const;
-    return { v: 1, kind: 'table-altered', id: existing.id, change, atMs };
+    return { kind: 'table-altered', id: existing.id, change, atMs };
   }
   const { retention = DEFAULT_RETENTION } = materialized;
   const { id, view: before, materialization: bins } = existing;
   assert(before !== undefined && bins !== undefined, 'a materialized view');
   const kept = retentionChange(existing, retention, atMs);
-  const record = {
-    v: 1,
+  const operation = {
     kind: 'table-updated',
     id,
     ...kept,
     comment: comment ?? '',
     atMs,
   } as const;
-  if (before.sql === view.sql && before.schema === view.schema) return record;
+  if (before.sql === view.sql && before.schema === view.schema) return operation;
   const added = view.columns.slice(before.columns.length);
   const isExtension =
     materialized.extends === before.sql &&
@@ -137,7 +134,7 @@ function replaced(
   const stale = withoutAll(unionOf(sealed, 1), [hidden, ...finalBins(bins)]);
   const { sourceColumns } = materialized;
   const extended = { view: { ...view, columns: [...before.columns, ...added] }, sourceColumns };
-  return { ...record, extended: { ...extended, stale } };
+  return { ...operation, extended: { ...extended, stale } };
 }
 
 function newMaterialization(
@@ -197,7 +194,7 @@ function newMaterialization(
   };
 }
 
-/** Without a record of them, any time beyond the retention may have lost rows. */
+/** Without an operation of them, any time beyond the retention may have lost rows. */
 function expiredTimesOf(
   { expired, retention, materialization }: TableEntry,
   nowMs: number,

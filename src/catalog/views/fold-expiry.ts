@@ -1,13 +1,13 @@
 /**
  * Records the times from which expiry has deleted rows of a table, and makes their bins final in
- * its materialized views. It is part of applying the record that deletes them.
+ * its materialized views. It is part of applying the operation that deletes them.
  */
 import { assertDefined } from '../../base/assert.ts';
 import { EXPIRED_RANGES_MAX } from '../../base/limits/views.ts';
 import { overlaps, unionOf } from '../../base/numbers/intervals.ts';
 import { EARLIEST_MS, type MsRange } from '../../base/time/ms-ranges.ts';
 import { type CatalogState, tableOf, withTable } from '../catalog-state.ts';
-import type { ManifestDropped, TileSealedRecord } from '../log/records.ts';
+import type { ManifestDropped, TileSealed } from '../operations.ts';
 import { withStale } from './fold-views.ts';
 import {
   allViewsOf,
@@ -22,10 +22,10 @@ import {
 
 export function foldExpiry(
   state: CatalogState,
-  record: TileSealedRecord | ManifestDropped,
+  operation: TileSealed | ManifestDropped,
 ): CatalogState {
-  const tile = assertDefined(state.tiles.tile(record.tile), `tile ${record.tile}`);
-  const times = expiredBy(record, timesOf(tile));
+  const tile = assertDefined(state.tiles.tile(operation.tile), `tile ${operation.tile}`);
+  const times = expiredBy(operation, timesOf(tile));
   const [first] = times;
   if (first === undefined) return state;
   const table = tableOf(state, tile.table);
@@ -44,11 +44,12 @@ export function foldExpiry(
 }
 
 function expiredBy(
-  record: TileSealedRecord | ManifestDropped,
+  operation: TileSealed | ManifestDropped,
   [from, until]: MsRange,
 ): readonly MsRange[] {
-  if (record.kind === 'manifest-dropped') return [[Math.max(from, EARLIEST_MS), until]];
-  return record.isExpiry ? [[EARLIEST_MS, until]] : (record.expired ?? []);
+  if (operation.kind === 'manifest-dropped') return [[Math.max(from, EARLIEST_MS), until]];
+  const { expired = [] } = operation;
+  return expired === 'all-until-tile-end' ? [[EARLIEST_MS, until]] : expired;
 }
 
 /** Pending bins hold back an expiry, so only that of a lost manifest can cut a refresh short. */

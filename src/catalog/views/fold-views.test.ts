@@ -2,8 +2,8 @@
 import { beforeEach, expect, test } from 'vitest';
 import { newCatalog } from '../../../test/support/components/new-catalog.ts';
 import type { MsRange } from '../../base/time/ms-ranges.ts';
-import { type Catalog, catalogModel, readSetOf } from '../api.ts';
-import type { RowsChanged } from '../log/records.ts';
+import { type Catalog, catalogModel, type RefreshStarted, readSetOf } from '../api.ts';
+import type { MutationCommitted } from '../operations.ts';
 import { pendingBins } from './materialized-views.ts';
 
 const HOUR_MS = 3_600_000;
@@ -22,12 +22,16 @@ const refresh = (number: number, bins: MsRange) => ({
   bins,
 });
 
-function commit(fields: Partial<RowsChanged>): Promise<boolean> {
-  return catalog.changeTiles((state) => {
+function commit(fields: Partial<MutationCommitted>): Promise<boolean> {
+  return catalog.commit((state) => {
     const read = readSetOf(state, { table: catalog.own.table(RAW).id, tiles: [] });
-    return { v: 1, kind: 'rows-changed', rows: 0, atMs: 0, tiles: [], read, ...fields };
+    return { kind: 'mutation-committed', rows: 0, atMs: 0, tiles: [], read, ...fields };
   });
 }
+
+const start = (refresh: RefreshStarted) =>
+  catalog.commit(() => ({ kind: 'refresh-started', refresh, atMs: 0 }));
+const finish = (refresh: RefreshStarted) => commit({ effect: { kind: 'view-refreshed', refresh } });
 
 beforeEach(async () => {
   ({ catalog } = await newCatalog());
@@ -44,20 +48,19 @@ beforeEach(async () => {
 
 test('a change during a refresh leaves its bin stale', async () => {
   expect(pending()).toEqual([hours(0, 4)]);
-  await commit({ refreshStarted: refresh(1, hours(0, 3)) });
+  await start(refresh(1, hours(0, 3)));
   expect(pending()).toEqual([hours(0, 4)]);
   await commit({ changed: [[HOUR_MS + 5, HOUR_MS + 6]] });
-  expect(await commit({ refreshCommitted: refresh(1, hours(0, 3)) })).toBe(true);
+  expect(await finish(refresh(1, hours(0, 3)))).toBe(true);
   expect(pending()).toEqual([hours(1, 2), hours(3, 4)]);
 });
 
 test('only the latest refresh commits, and only once', async () => {
-  await commit({ refreshStarted: refresh(1, hours(0, 3)) });
-  expect(await commit({ refreshStarted: refresh(1, hours(0, 3)) })).toBe(false);
-  await commit({ refreshStarted: refresh(2, hours(0, 1)) });
+  await start(refresh(1, hours(0, 3)));
+  expect(await start(refresh(1, hours(0, 3)))).toBe(false);
+  await start(refresh(2, hours(0, 1)));
   const outcomes = [];
-  for (const number of [1, 2, 2])
-    outcomes.push(await commit({ refreshCommitted: refresh(number, hours(0, 1)) }));
+  for (const number of [1, 2, 2]) outcomes.push(await finish(refresh(number, hours(0, 1))));
   expect(outcomes).toEqual([false, true, false]);
   expect(pending()).toEqual([hours(1, 4)]);
 });

@@ -1,6 +1,6 @@
 /**
- * Updates the materialized views that a record about tiles affects. It is part of applying that
- * record, so no state has a changed source and an unaware view.
+ * Updates the materialized views that an operation affects. It is part of applying that operation,
+ * so no state has a changed source and an unaware view.
  */
 
 import { STALE_RANGES_MAX } from '../../base/limits/views.ts';
@@ -13,7 +13,14 @@ import {
 } from '../../base/numbers/intervals.ts';
 import type { MsRange } from '../../base/time/ms-ranges.ts';
 import { type CatalogState, withTable } from '../catalog-state.ts';
-import type { RowsChanged, TileSealedRecord } from '../log/records.ts';
+import type {
+  MutationCommitted,
+  TileSealed,
+  TransactionEnded,
+  ViewBinsReopened,
+  ViewRefreshFailed,
+  ViewRefreshStarted,
+} from '../operations.ts';
 import { CommitConflict } from '../tiles/tile-commit.ts';
 import {
   allViewsOf,
@@ -29,28 +36,35 @@ type Change = (before: Materialization) => Materialization;
 
 export function foldViews(
   state: CatalogState,
-  record: TileSealedRecord | RowsChanged,
+  operation: TileSealed | MutationCommitted | TransactionEnded,
 ): CatalogState {
-  const table = record.read && state.tables.get(record.read.table);
-  const { changed = [] } = record;
-  const isWrite = record.kind === 'tile-sealed';
+  const table = operation.read && state.tables.get(operation.read.table);
+  const { changed = [] } = operation;
+  const isWrite = operation.kind === 'tile-sealed';
   const mark: Change = (view) => withStale(isWrite ? withIgnored(view, changed) : view, changed);
   const marked = (table && changed.length > 0 ? allViewsOf(state, table) : []).reduce(
     (all, { id }) => ofView(all, { view: id }, mark),
     state,
   );
   if (isWrite) return marked;
-  const { reopened } = record;
-  if (reopened) return ofView(marked, reopened, (view) => withReopened(view, reopened));
-  const { refreshStarted: started, refreshCommitted: committed, refreshFailed: failed } = record;
-  if (started) return ofView(marked, started, (view) => claimed(view, started));
-  if (failed) {
-    const { bins, reason } = failed;
-    return ofView(marked, failed, (view) => ({ ...view, failure: { bins, reason } }));
+  if (operation.kind === 'mutation-committed' && operation.effect?.kind === 'view-refreshed') {
+    const { refresh } = operation.effect;
+    return ofView(marked, refresh, (view) => refreshed(view, refresh));
   }
-  if (committed) return ofView(marked, committed, (view) => refreshed(view, committed));
   if (!isMaterialized(table)) return marked;
   return ofView(marked, { view: table.id }, (view) => withoutIgnored(view, changed));
+}
+
+export function foldRefreshes(
+  state: CatalogState,
+  operation: ViewRefreshStarted | ViewRefreshFailed | ViewBinsReopened,
+): CatalogState {
+  if (operation.kind === 'refresh-started')
+    return ofView(state, operation.refresh, (view) => claimed(view, operation.refresh));
+  if (operation.kind === 'bins-reopened')
+    return ofView(state, operation.reopened, (view) => withReopened(view, operation.reopened));
+  const { bins, reason } = operation.failure;
+  return ofView(state, operation.failure, (view) => ({ ...view, failure: { bins, reason } }));
 }
 
 function ofView(

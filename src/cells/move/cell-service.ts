@@ -8,12 +8,11 @@ import { validation } from '../../base/errors.ts';
 import { sumOf } from '../../base/numbers/arithmetic.ts';
 import {
   type Catalog,
-  type CatalogRecord,
   type CatalogState,
   completedBy,
   isOpenPhase,
+  type Operation,
   type Phase,
-  PLACEMENT_FORMAT,
   type Placement,
   storedFiles,
   tablesOfAccount,
@@ -35,7 +34,6 @@ export interface CellServiceDeps extends AccountFilesDeps {
   readonly usage: () => Omit<CellLoad, 'accounts'>;
   /** Whether any member is still serving a write request of the account. */
   readonly isWriting: (accountId: string) => Promise<boolean>;
-  readonly olderMembers: (format: number) => readonly string[];
   /** Resolves when all members have applied what has been recorded. */
   readonly catalogBarrier: () => Promise<void>;
 }
@@ -51,11 +49,11 @@ export function cellService(deps: CellServiceDeps): CellApi {
     await catalog.catchUp();
     return placementIn(catalog, attempt, 'receiving');
   };
-  const install = async (attempt: Attempt, recordOf: (state: CatalogState) => CatalogRecord) => {
+  const install = async (attempt: Attempt, decide: (state: CatalogState) => Operation) => {
     await catalog.catchUp();
     await catalog.changeForMove((state) => {
       placementIn(catalog, attempt, 'installing', state);
-      return recordOf(state);
+      return decide(state);
     });
   };
   return {
@@ -93,10 +91,8 @@ export function cellService(deps: CellServiceDeps): CellApi {
         generationsOf(tile).some(isOld),
       );
       for (const { id: tile } of tiles.filter(({ active }) => isOld(active)))
-        await catalog.changeTiles((state) =>
-          isOld(state.tiles.tile(tile)?.active)
-            ? { v: 1, kind: 'generation-frozen', tile }
-            : undefined,
+        await catalog.commit((state) =>
+          isOld(state.tiles.tile(tile)?.active) ? { kind: 'generation-frozen', tile } : undefined,
         );
       return { before, left: tiles.length };
     },
@@ -118,7 +114,6 @@ export function cellService(deps: CellServiceDeps): CellApi {
       receiving(request).then(() => filesOf(request).tidy(request.buckets, request.deleted)),
     define: ({ text, isLast, ...attempt }) =>
       install(attempt, () => ({
-        v: 1,
         kind: 'account-received',
         account: keyOf(catalog, attempt),
         text,
@@ -149,9 +144,7 @@ export async function place(
   request: PlaceRequest,
 ): Promise<Placement | string> {
   const { catalog, cells, clock, ownBuckets } = deps;
-  const older = deps.olderMembers(PLACEMENT_FORMAT);
-  if (older.length > 0)
-    throw validation(`accounts can move once these members are upgraded: ${older.join(', ')}`);
+  catalog.compatibility.require('account-moves');
   await catalog.catchUp();
   const { accountId, phase, cell } = request;
   const account = keyOf(catalog, request);
@@ -169,7 +162,7 @@ export async function place(
     placement = decidePlacement(state, account, request, clock.nowMs());
     return typeof placement === 'string'
       ? undefined
-      : { v: 1, kind: 'account-placed', account, placement };
+      : { kind: 'account-placed', account, placement };
   });
   await deps.catalogBarrier();
   return placement;
@@ -179,7 +172,7 @@ function filledTiles(
   state: CatalogState,
   request: Parameters<CellApi['fill']>[0],
   atMs: number,
-): CatalogRecord {
+): Operation {
   const ids = new Set(request.tiles.map(({ table }) => table));
   const byTable = new Map([...ids].map((id) => [id, state.tiles.resident(id)]));
   const tiles = request.tiles.map(({ table, position, added, deleted }) => {
@@ -187,7 +180,9 @@ function filledTiles(
     return { tile: id, removed: [], added, deleted };
   });
   const { purged } = request;
-  return { v: 1, kind: 'rows-changed', rows: 0, atMs, tiles, ...(purged && { purged }) };
+  if (purged === undefined) return { kind: 'objects-added', atMs, tiles };
+  const effect = { kind: 'erasure', table: purged } as const;
+  return { kind: 'mutation-committed', rows: 0, atMs, tiles, effect };
 }
 
 function accountLoads(catalog: Catalog): CellLoad['accounts'] {

@@ -95,7 +95,6 @@ async function removeLeftovers(
     // The old cell has replaced some objects after they had been copied.
     for (const id of reserved) await magnetic.findUnreferenced(id);
     await change(() => ({
-      v: 1,
       kind: 'account-placed',
       account,
       placement: { phase, cell, epoch },
@@ -103,12 +102,7 @@ async function removeLeftovers(
     return;
   }
   for (const { id } of tablesOfAccount(catalog.state, account))
-    await change(() => ({
-      v: 1,
-      kind: 'of-account',
-      account,
-      record: { v: 1, kind: 'table-deleted', id },
-    }));
+    await change(() => ({ kind: 'table-deleted', account, id }));
   if (catalog.state.placements.get(account) !== placement) return;
   magnetic.retire(await files.objectKeys(reserved), 'dropped');
   await files.tidy([], (await files.userFiles()).files);

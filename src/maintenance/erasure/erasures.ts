@@ -16,8 +16,7 @@ import type { ShardId, TableId } from '../../base/brand.ts';
 import { PURGE_POLL_MS, PURGE_RETRY_MS } from '../../base/limits/write.ts';
 import {
   type Catalog,
-  type CatalogRecord,
-  type CatalogState,
+  type CatalogMetadata,
   type Erasure,
   type ErasureParty,
   erasureOf,
@@ -30,7 +29,6 @@ import type { Logger } from '../../host/logger.ts';
 import type { Timers } from '../../host/timers.ts';
 import type { MagneticStore } from '../../magnetic/api.ts';
 import type { MemoryStore } from '../../memory/api.ts';
-import type { Metadata } from '../../substrate/metadata/api.ts';
 import { allShards, generationsOf, shardOf, type Tile } from '../../tiles/api.ts';
 import type { TileScheduler } from '../scheduler/tile-scheduler.ts';
 
@@ -42,7 +40,7 @@ export interface ErasuresOptions {
   readonly memory: Pick<MemoryStore, 'usageOf' | 'trimLogs' | 'releaseEntries' | 'isOwned'>;
   readonly magnetic: Pick<MagneticStore, 'watchReaders' | 'dropCopiesOf' | 'beginErasure'>;
   readonly scheduler: Pick<TileScheduler, 'between' | 'cannotSeal' | 'logAgain'>;
-  readonly metadata: Pick<Metadata<CatalogState, CatalogRecord>, 'renew'>;
+  readonly metadata: Pick<CatalogMetadata, 'renew'>;
   /** The name of this member. */
   readonly member: string;
   /** Returns the names of all members that are running. */

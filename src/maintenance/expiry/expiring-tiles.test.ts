@@ -14,8 +14,8 @@ async function newTable({ offloadsFirst = false } = {}) {
   const ids = () => catalog.state.tiles.within(table().id).map(({ id }) => id);
   for (const at of [hour(0), hour(10)]) {
     const tile = ids().at(-1)!;
-    await catalog.changeTiles(({ next }) => {
-      return { v: 1, kind: 'tile-cut', tile, at: String(at), spaceCuts: [], above: [next.tile] };
+    await catalog.commit(({ next }) => {
+      return { kind: 'tile-cut', tile, at: String(at), spaceCuts: [], above: [next.tile] };
     });
   }
   let { tiles } = catalog.state;

@@ -169,7 +169,6 @@ export class ObjectReplacer {
     const atMs = this.#options.clock.nowMs();
     const deleted = displaced.map((object) => [atMs, tileObjectToJson(object)] as const);
     const record: SealRecord = {
-      v: 1,
       kind: 'tile-sealed',
       read,
       tile: tile.id,

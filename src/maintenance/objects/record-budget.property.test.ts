@@ -73,7 +73,6 @@ test('the record of a seal fits, whatever the table, the rows and the objects ar
       const parts = budget.objectsMax + budget.rewritesMax + 1;
       const displaced = [LARGE, worstEntry(dimensions, columns, 0)] as const;
       const record: SealRecord = {
-        v: 1,
         kind: 'tile-sealed',
         read: {
           table: LARGE as TableId,

@@ -4,7 +4,7 @@ import type { MagneticStore } from '../../magnetic/api.ts';
 import type { Manifest } from '../../tiles/api.ts';
 
 export interface InliningDeps {
-  readonly catalog: Pick<Catalog, 'state' | 'catchUp' | 'changeTiles'>;
+  readonly catalog: Pick<Catalog, 'state' | 'catchUp' | 'commit'>;
   readonly magnetic: Pick<MagneticStore, 'readManifest'>;
 }
 
@@ -24,9 +24,9 @@ export async function inlineManifest(
   const contents = await magnetic.readManifest(manifest, isNeeded);
   if (contents === undefined) return;
   // Nothing depends on an unknown outcome: the rows are the same either way.
-  await catalog.changeTiles(
+  await catalog.commit(
     ({ tiles }) =>
-      tiles.manifests.has(key) ? { v: 1, kind: 'manifest-inlined', key, contents } : undefined,
+      tiles.manifests.has(key) ? { kind: 'manifest-inlined', key, contents } : undefined,
     { leavesUnknown: true },
   );
 }

@@ -25,8 +25,8 @@ import { inlineManifest } from './inline-manifest.ts';
 export interface OffloadedRetilingOptions {
   readonly catalog: Catalog;
   readonly magnetic: Pick<MagneticStore, 'readManifest' | 'setAsideCount'>;
-  /** Returns undefined while objects are not re-tiled, which is the default. */
-  readonly retiling?: () => TileSettings | undefined;
+  /** Without it, objects are not re-tiled. */
+  readonly retiling?: () => TileSettings;
   readonly clock: Clock;
   readonly logger: Pick<Logger, 'info' | 'error'>;
 }
@@ -55,12 +55,18 @@ export class OffloadedRetiling {
     if (replaced.every((each) => this.#done.has(each.key))) this.#done.add(key);
   }
 
+  /** Undefined while objects are not re-tiled. */
+  get settings(): TileSettings | undefined {
+    const { catalog, retiling } = this.#options;
+    return catalog.compatibility.allows('retiling') ? retiling?.() : undefined;
+  }
+
   /** Examines the next manifests. Resolves with whether it has got any further. */
   async inlineNext(mayWork: () => boolean): Promise<boolean> {
-    const { catalog, magnetic, retiling, logger } = this.#options;
+    const { catalog, magnetic, logger } = this.#options;
     const { manifests } = catalog.state.tiles;
     for (const key of this.#done) if (!manifests.has(key)) this.#done.delete(key);
-    if (this.#done.size === manifests.size || !(mayWork() && retiling?.())) return false;
+    if (this.#done.size === manifests.size || !(mayWork() && this.settings)) return false;
     let { due, unexamined } = await runInTurns(this.#backlog());
     let isFurther = false;
     for (const manifest of unexamined.slice(0, MANIFESTS_EXAMINED_PER_PASS_MAX)) {
@@ -119,8 +125,8 @@ export class OffloadedRetiling {
   }
 
   #factsOf(table: TableEntry): WindowFacts | undefined {
-    const { catalog, clock, retiling } = this.#options;
-    const settings = retiling?.();
+    const { catalog, clock } = this.#options;
+    const { settings } = this;
     return (
       settings && {
         now: nowNanos(clock),

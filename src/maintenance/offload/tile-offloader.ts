@@ -29,7 +29,7 @@ import {
   type CatalogState,
   expiryGraceNanos,
   isDormant,
-  offloadRecord,
+  offloadOperation,
   readSetOf,
   retentionHorizon,
   storedRetention,
@@ -60,10 +60,10 @@ export interface TileOffloaderOptions extends Pick<OffloadedRetilingOptions, 're
   readonly magnetic: MagneticStore;
   /** The budget of resident tiles, apart from one for each table. */
   readonly residentTilesMax: number;
-  /** Whether this member does the work, and all others can read manifests. */
+  /** Whether this member does the work. */
   readonly isOurs: () => boolean;
-  /** Returns the trusted time; undefined while some member could not follow a dropped manifest. */
-  readonly dropsAt?: () => Nanos | undefined;
+  /** Returns the trusted time. Without it, no lost manifest is dropped. */
+  readonly dropsAt?: () => Nanos;
   readonly clock: Clock;
   readonly timers: Pick<Timers, 'after'>;
   readonly logger: Pick<Logger, 'info' | 'error'>;
@@ -151,7 +151,11 @@ export class TileOffloader {
   }
 
   get #mayWork(): boolean {
-    return !this.#isStopped && this.#options.isOurs();
+    return (
+      !this.#isStopped &&
+      this.#options.isOurs() &&
+      this.#options.catalog.compatibility.allows('manifests')
+    );
   }
 
   /** Whether the resident tiles exceed this share of the budget. */
@@ -162,8 +166,8 @@ export class TileOffloader {
 
   async #offload(): Promise<void> {
     if (!this.#mayWork || !this.#exceeds(1)) return;
-    const { logger, retiling } = this.#options;
-    const isRetiling = retiling?.() !== undefined;
+    const { logger } = this.#options;
+    const isRetiling = this.#retiling.settings !== undefined;
     let tiles = 0;
     for (const span of await runInTurns(this.#spans())) {
       if (!this.#mayWork || !this.#exceeds(LOW_WATERMARK)) break;
@@ -216,8 +220,8 @@ export class TileOffloader {
       const manifest: Manifest = { ...file, table, rectangle: span.rectangle, totals };
       let isCommitted = false;
       try {
-        const record = offloadRecord(manifest, read, span.manifests);
-        isCommitted = await catalog.changeTiles(() => record);
+        const record = offloadOperation(manifest, read, span.manifests);
+        isCommitted = await catalog.commit(() => record);
       } catch (error) {
         // If the server stops during the commit, its outcome stays unknown.
         if (!this.#isStopped) magnetic.retire([file.key]);
@@ -273,15 +277,16 @@ export class TileOffloader {
     const { catalog, magnetic, dropsAt, logger } = this.#options;
     const { key, table: id, rectangle } = manifest;
     const hasExpired = (state: CatalogState): boolean => {
+      if (!catalog.compatibility.allows('dropped-manifests')) return false;
       const [table, now] = [state.tables.get(id), dropsAt?.()];
       if (table === undefined || now === undefined || !state.tiles.manifests.has(key)) return false;
       return rectangle.timeHi <= retentionHorizon(storedRetention(state, table), now);
     };
     if (!hasExpired(catalog.state)) return false;
     if ((await magnetic.readManifest(manifest, async () => false)) !== undefined) return false;
-    const isDropped = await catalog.changeTiles((state) => {
+    const isDropped = await catalog.commit((state) => {
       const read = readSetOf(state, { table: id, tiles: [] });
-      const record = { v: 1, kind: 'manifest-dropped', key, tile: state.next.tile, read } as const;
+      const record = { kind: 'manifest-dropped', key, tile: state.next.tile, read } as const;
       return hasExpired(state) ? record : undefined;
     });
     if (!isDropped) return false;

@@ -1,6 +1,6 @@
 /** Decides where a hot tile is cut: just above its newest row, whether that is hot or sealed. */
 import type { TileId } from '../../base/brand.ts';
-import type { CatalogState, TileRecord } from '../../catalog/api.ts';
+import type { CatalogState, TileOperation } from '../../catalog/api.ts';
 import type { MemoryStore } from '../../memory/api.ts';
 import { generationsOf, storedIn, type Tile } from '../../tiles/api.ts';
 
@@ -21,14 +21,13 @@ export function cutRecord(
   state: CatalogState,
   memory: MemoryStore,
   { id, spaceCuts }: { readonly id: TileId; readonly spaceCuts: readonly bigint[] },
-): TileRecord | undefined {
+): TileOperation | undefined {
   const tile = state.tiles.tile(id);
   const at = cutTimeOf(tile, memory);
   if (tile === undefined || at === undefined) return undefined;
   const inside = spaceCuts.filter((cut) => cut > tile.rectangle.spaceLo);
   const first = state.next.tile;
   return {
-    v: 1,
     kind: 'tile-cut',
     tile: id,
     at: String(at),

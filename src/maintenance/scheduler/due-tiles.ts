@@ -51,7 +51,6 @@ export interface DueTilesOptions {
   readonly expiry: Pick<ExpiryClock, 'now' | 'keep'>;
   readonly isOwned: (tile: TileId) => boolean;
   /** Whether some members would undo re-tiling, or misread the expiry of a view's source. */
-  readonly hasOlderMembers?: () => boolean;
   /** Called for a tile that is gone, or has no task for this process. */
   readonly onIdle: (tile: TileId) => void;
   /** Called if the policy throws. The tile is examined again only after an event or a backoff. */
@@ -86,7 +85,8 @@ export class DueTiles {
   readonly #held = new Set<TileId>();
   /** The newest row of each window, and when it was first seen. */
   readonly #growth = new Map<TileId, { readonly newest: bigint; readonly at: Nanos }>();
-  #hasOlderMembers = false;
+  /** Whether re-tiling was allowed when the tiles were last examined. */
+  #isRetiling = true;
 
   constructor(options: DueTilesOptions) {
     this.#options = options;
@@ -194,10 +194,10 @@ export class DueTiles {
   }
 
   #followUpgrade(): void {
-    const { catalog, hasOlderMembers } = this.#options;
-    const had = this.#hasOlderMembers;
-    this.#hasOlderMembers = hasOlderMembers?.() ?? false;
-    if (had && !this.#hasOlderMembers)
+    const { catalog } = this.#options;
+    const wasRetiling = this.#isRetiling;
+    this.#isRetiling = catalog.compatibility.allows('retiling');
+    if (this.#isRetiling && !wasRetiling)
       for (const id of catalog.state.tables.keys()) this.#reset(id);
   }
 
@@ -337,7 +337,7 @@ export class DueTiles {
           ? undefined
           : { declared: table.retention, needs: (tile, times) => this.#isHeld(table, tile, times) },
       settings,
-      windows: this.#hasOlderMembers
+      windows: !this.#isRetiling
         ? undefined
         : {
             grownAt: (id, newest) => this.#grownAt(id, newest, now),
@@ -361,8 +361,9 @@ export class DueTiles {
   }
 
   #isHeld(table: TableEntry, tile: Tile, times: MsRange): boolean {
-    if (this.#hasOlderMembers) return true;
     const { catalog, memory, expiry } = this.#options;
+    // The same release allows both, so the tile is examined again when re-tiling begins.
+    if (!catalog.compatibility.allows('final-bins')) return true;
     const known = knownHotRows(memory, tile);
     const isHeld = isNeededByView(catalog.state, table, times, floorMs(expiry.now()), known);
     if (isHeld) this.#held.add(tile.id);

@@ -14,7 +14,7 @@ import {
   retentionHorizonMs,
   storedRetention,
   type TableEntry,
-  type TileRecord,
+  type TileOperation,
 } from '../../catalog/api.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { MagneticStore, ObjectHold } from '../../magnetic/api.ts';
@@ -33,8 +33,6 @@ export interface TileCommitOptions {
    * no other process has owned the shard between reading and committing.
    */
   readonly isOwned?: (tile: TileId) => boolean;
-  /** Whether there are members that do not support EXPIRY_FORMAT; never by default. */
-  readonly hasOlderMembers?: () => boolean;
 }
 
 /** A consistent snapshot of a tile and its table, with the corresponding read set. */
@@ -51,7 +49,7 @@ export interface HeldTile extends TileRead {
   readonly held: ObjectHold;
 }
 
-export type SealRecord = Extract<TileRecord, { kind: 'tile-sealed' }>;
+export type SealRecord = Extract<TileOperation, { kind: 'tile-sealed' }>;
 
 export class TileCommits {
   readonly #options: TileCommitOptions;
@@ -61,8 +59,8 @@ export class TileCommits {
   }
 
   /** Commits a record. Its default read set is taken from the state passed to `decide`. */
-  commit(id: TileId, decide: (state: CatalogState) => TileRecord | undefined): Promise<boolean> {
-    return this.#options.catalog.changeTiles((state) => {
+  commit(id: TileId, decide: (state: CatalogState) => TileOperation | undefined): Promise<boolean> {
+    return this.#options.catalog.commit((state) => {
       const current = this.read(id, state);
       const record = current && decide(state);
       return record && { read: current.read, ...record };
@@ -108,10 +106,14 @@ export class TileCommits {
     const mustStay = (range: MsRange) =>
       range[1] > horizonMs + 1 || isNeededByView(state, table, range, nowMs, known);
     if (exact.some(mustStay)) return undefined;
-    return { ...record, v: table.dependents ? 2 : 1, expired: unionOf(exact, RECORD_ITEMS_MAX) };
+    return {
+      ...record,
+      expired: unionOf(exact, RECORD_ITEMS_MAX),
+      ...(table.dependents && { finalizesBins: true }),
+    };
   }
 
   awaitsUpgrade({ dependents }: TableEntry): boolean {
-    return dependents !== undefined && this.#options.hasOlderMembers?.() === true;
+    return dependents !== undefined && !this.#options.catalog.compatibility.allows('final-bins');
   }
 }

@@ -32,8 +32,6 @@ export interface TileSchedulerOptions
   readonly registry?: Registry;
   /** Shared with ingest, which asks it before a write. */
   readonly failing?: FailingTiles;
-  /** Whether all members can read a WAL whose rows have been logged again; they can by default. */
-  readonly mayLogAgain?: () => boolean;
   /** Resolves with a time that is known to have passed, for a process that has not kept its own. */
   readonly lastKnownMs?: () => Promise<number | undefined>;
 }
@@ -286,8 +284,8 @@ export class TileScheduler {
   }
 
   async #logAgain(tile: TileId): Promise<boolean> {
-    const { logger, mayLogAgain } = this.#options;
-    if (mayLogAgain?.() === false) return false;
+    const { logger, catalog } = this.#options;
+    if (!catalog.compatibility.allows('logging-again')) return false;
     try {
       await this.#work.logAgain(tile);
       logger.info({ tile }, 'rows that cannot be sealed have been logged again');

@@ -138,7 +138,7 @@ describe('a seal', () => {
         if (inFlight !== undefined) return;
         inFlight = world.write([record(2, 2)]);
         for (let turn = 0; turn < 10; turn++) await new Promise(setImmediate);
-        await catalog.changeTiles(() => ({ v: 1, kind: 'generation-frozen', tile: id }));
+        await catalog.commit(() => ({ kind: 'generation-frozen', tile: id }));
       },
     };
 
@@ -158,7 +158,7 @@ describe('a replay of more rows than fit in memory', () => {
     const { catalog, clock } = world;
     const { id } = assertDefined(catalog.state.tiles.within(world.table().id)[0], 'a tile');
     await world.write([record(1, 1), record(2, 2)]);
-    await catalog.changeTiles(() => ({ v: 1, kind: 'generation-frozen', tile: id }));
+    await catalog.commit(() => ({ kind: 'generation-frozen', tile: id }));
     await world.write([record(3, 3)]);
 
     const memory = createMemoryStore({ memoryLimitBytes: 1 });
@@ -278,7 +278,7 @@ describe.each(['before', 'after'])(
       const { catalog, memory } = world;
       await world.write([record(1, 1)]);
       const { id } = assertDefined(catalog.state.tiles.within(world.table().id)[0], 'a tile');
-      await catalog.changeTiles(() => ({ v: 1, kind: 'generation-frozen', tile: id }));
+      await catalog.commit(() => ({ kind: 'generation-frozen', tile: id }));
       if (when === 'before') await memory.disown(SHARD);
       const seal = async () => {
         await catalog.ownShard(SHARD, 'test');

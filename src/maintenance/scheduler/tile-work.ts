@@ -207,8 +207,9 @@ export class TileWork {
 
   /** Returns slots if the first rows of a tile are to be divided by series instead of by time. */
   #slotsOf({ table }: HeldTile, { statistics }: TileSnapshot) {
-    const { settings, hasOlderMembers } = this.#options;
-    if (hasOlderMembers?.() || !isWide(statistics, settings.objectRowsMax)) return undefined;
+    const { settings, catalog } = this.#options;
+    if (!catalog.compatibility.allows('retiling') || !isWide(statistics, settings.objectRowsMax))
+      return undefined;
     const fitsWindow = statistics.maxTime! - statistics.minTime! <= spanMax(table.retention);
     return fitsWindow ? sealedSlots(statistics, settings.objectRowsMax) : undefined;
   }
@@ -258,9 +259,9 @@ export class TileWork {
     await this.#commits.commit(id, (state) => {
       const tile = state.tiles.tile(id);
       if (tile?.active === undefined) return undefined;
-      if (!roll) return { v: 1, kind: 'generation-frozen', tile: id };
+      if (!roll) return { kind: 'generation-frozen', tile: id };
       const generation = state.next.tile as number as GenerationId;
-      return { v: 1, kind: 'generation-opened', tile: id, generation };
+      return { kind: 'generation-opened', tile: id, generation };
     });
     reached('seal: frozen');
     const drained = await this.#drain(id);
@@ -317,7 +318,7 @@ export class TileWork {
       ];
       return this.#commits.asExpiry(
         state,
-        { v: 1, kind: 'tile-sealed', tile: id, generations, removed, added: [] },
+        { kind: 'tile-sealed', tile: id, generations, removed, added: [] },
         times,
       );
     });
@@ -336,7 +337,6 @@ export class TileWork {
     if (object.maxTime >= before)
       return await this.#compact(id, [key], { expiry: { keptFrom: before, times } });
     const record: SealRecord = {
-      v: 1,
       kind: 'tile-sealed',
       read: found.read,
       tile: id,
@@ -355,7 +355,7 @@ export class TileWork {
       const stored = new Set(tiles.tile(id)?.deleted?.map(({ object }) => object.key));
       const removed = keys.filter((key) => stored.has(key));
       if (removed.length === 0) return undefined;
-      return { v: 1, kind: 'tile-sealed', tile: id, generations: [], removed, added: [] };
+      return { kind: 'tile-sealed', tile: id, generations: [], removed, added: [] };
     });
   }
 
@@ -393,7 +393,7 @@ export class TileWork {
       if (!isWhole || generationsOf(tile).length > 0) return undefined;
       if (cuts.some((at) => objectsAcross(tile, at).length > 0)) return undefined;
       const above = cuts.map((_, at) => (state.next.tile + at) as TileId);
-      return { v: 1, kind: 'tile-divided', tile: id, cuts: cuts.map(String), above };
+      return { kind: 'tile-divided', tile: id, cuts: cuts.map(String), above };
     });
     this.#options.reached('divide: recorded');
     return isDivided;
@@ -405,8 +405,9 @@ export class TileWork {
       const [low, high] = [tiles.tile(a), tiles.tile(b)];
       if (!(low && high) || tiles.above(low) !== high) return undefined;
       if (low.frozen.length + generationsOf(high).length > 0) return undefined;
-      if (low.active === undefined) return { v: 1, kind: 'tiles-merged', a, b };
-      return this.#options.hasOlderMembers?.() ? undefined : { v: 2, kind: 'tiles-merged', a, b };
+      if (low.active === undefined) return { kind: 'tiles-merged', a, b };
+      if (!this.#options.catalog.compatibility.allows('retiling')) return undefined;
+      return { kind: 'tiles-merged', a, b, freezes: true };
     });
     this.#options.reached('merge: recorded');
     return isMerged;

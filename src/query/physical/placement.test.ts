@@ -136,8 +136,7 @@ describe('a statement runs in place', () => {
   it('also when rows of two generations compete', async () => {
     const { catalog, table } = world;
     const [tile] = catalog.state.tiles.within(table().id);
-    await catalog.changeTiles(({ next }) => ({
-      v: 1,
+    await catalog.commit(({ next }) => ({
       kind: 'generation-opened',
       tile: tile?.id ?? (0 as TileId),
       generation: next.tile as number as GenerationId,
@@ -167,8 +166,7 @@ describe('versions of the oldest rows are not compared', () => {
   beforeAll(async () => {
     const { catalog, table } = world;
     const [tile] = catalog.state.tiles.within(table().id);
-    await catalog.changeTiles(({ next }) => ({
-      v: 1,
+    await catalog.commit(({ next }) => ({
       kind: 'generation-opened',
       tile: tile?.id ?? (0 as TileId),
       generation: next.tile as number as GenerationId,

@@ -52,7 +52,6 @@ export function startMoves(
       cluster
         ? hasOpenWrites(cluster.bus, runningMembers(rows), accountId)
         : cells.openWrites.has(accountId),
-    olderMembers: rows.olderMembers,
     catalogBarrier: async () => await rows.catalogBarrier?.pass(),
     isOurs: () => isFirst(rows.memory),
   };

@@ -25,7 +25,6 @@ export interface ScheduleDeps {
   readonly viewObjects: ViewObjects;
   /** Whether this process is responsible for running them. */
   readonly isOurs: () => boolean;
-  readonly hasOlderMembers?: () => boolean;
   readonly workers?: () => number;
   readonly reports: ReportSink;
   readonly notifications: QueryNotifications;

@@ -45,7 +45,6 @@ export function newTableStatements(
     rollbacks,
     region: config.region,
     keepsDeleted: config.keepDeletedMs > 0,
-    olderMembers: rows.olderMembers,
     audit(change, { caller: { accountId, accessKeyId }, sentBy }, error) {
       const { address, requestId } = sentBy ?? {};
       const event = { ...change, accountId, accessKeyId, address, requestId };

@@ -8,7 +8,6 @@ import { tableResource } from '../../base/caller.ts';
 import { BATCH_LOAD_MEMORY_SHARE } from '../../base/limits/batch-load.ts';
 import { NATS_USED_SHARE_MAX } from '../../base/limits/substrate.ts';
 import type { AlterTable } from '../../catalog/api.ts';
-import { EXPIRY_FORMAT, LOG_AGAIN_FORMAT } from '../../catalog/api.ts';
 import { limitSeriesCaches } from '../../host/memory/series-cache-limits.ts';
 import { randomHex } from '../../host/random.ts';
 import { Ingest } from '../../ingest/api.ts';
@@ -120,7 +119,6 @@ export function startWriting(
   rows.trustedTime?.announce(() => Number(scheduler.trustedNow() / 1_000_000n));
   limitSeriesCaches();
   const isOurs = (): boolean => isFirst(memory);
-  const hasOlderMembers = (): boolean => rows.olderMembers(EXPIRY_FORMAT).length > 0;
   const deps = { ...context, creatorOf: callers.creatorOf, catalog, ingest, isOurs, isHere };
   const hasCapacity = (): boolean => !memory.isFull(BATCH_LOAD_MEMORY_SHARE);
   const { statements, rollbacks, pausingWrites, writeAtomically } = newTableStatements(
@@ -132,7 +130,6 @@ export function startWriting(
     ...deps,
     writeAtomically,
     isOurs: rows.runsSchedules,
-    hasOlderMembers,
     queries,
     workers: () => rows.others?.workers.length ?? 0,
     viewObjects: viewObjects({ ...stores, memory, scheduler }),
@@ -145,9 +142,9 @@ export function startWriting(
     ...stores,
     timers: context.platform.timers,
     residentTilesMax: context.config.residentTilesMax,
-    retiling: () => (hasOlderMembers() ? undefined : tileSettingsOf(context, stores)),
-    isOurs: () => isOurs() && rows.allReadVersion10(),
-    dropsAt: () => (hasOlderMembers() ? undefined : scheduler.trustedNow()),
+    retiling: () => tileSettingsOf(context, stores),
+    isOurs,
+    dropsAt: () => scheduler.trustedNow(),
   });
   const loads = new BatchLoadScheduler({
     ...deps,
@@ -235,7 +232,7 @@ function newIngest(
   },
 ): Ingest {
   const { catalog, rows, disk, losses, magnetic, objectCache, overlapFinder } = stores;
-  const { memory, peers: others, olderMembers } = rows;
+  const { memory, peers: others } = rows;
   const logDisk = cluster ? natsDisk(cluster) : config.inMemory ? undefined : disk;
   const earlier = new EarlierRows({
     catalog,
@@ -258,7 +255,6 @@ function newIngest(
     storedSeries: (table, sinceMs) => storedSeries(reading, table, sinceMs),
     checkTile: (tile) => stores.failing.checkWrite(tile),
     inlineManifest: (manifest) => inlineManifest(stores, manifest),
-    hasOlderMembers: (format) => olderMembers(format).length > 0,
     newOrigin: () => randomHex(platform.random, 8),
     ...(others && { others }),
     ...(logDisk && { disk: logDisk }),
@@ -330,8 +326,6 @@ function newTileScheduler(
     remote: compactors && new RemoteCompaction({ compactors, memory, clock, timers, logger }),
     ...(!config.inMemory && { keptIn: { disk: context.platform.disk, directory: config.dataDir } }),
     isOwned: (tile) => memory.isOwned(shardOf(tile, catalog.state)),
-    hasOlderMembers: () => stores.rows.olderMembers(EXPIRY_FORMAT).length > 0,
-    mayLogAgain: () => stores.rows.olderMembers(LOG_AGAIN_FORMAT).length === 0,
     settings: tileSettingsOf(context, stores),
     reached: crashingAt(context),
     lastKnownMs: () => lastKnownMs(context, storage, stores),
@@ -363,7 +357,7 @@ function newRowChanges(
   stores: Stores,
   others: { readonly scheduler: TileScheduler; readonly pausingWrites: PausingWrites },
 ): ChangeRows {
-  const { memory, catalogBarrier, olderMembers } = stores.rows;
+  const { memory, catalogBarrier } = stores.rows;
   const auditLog = new AuditLog({ ...context, clock: context.platform.clock });
   const changeRows = rowChanges({
     ...stores,
@@ -375,7 +369,6 @@ function newRowChanges(
     keepsDeleted: context.config.keepDeletedMs > 0,
     keepDeletedMs: context.config.keepDeletedMs,
     isOwned: (tile) => memory.isOwned(shardOf(tile, stores.catalog.state)),
-    olderMembers,
     catalogBarrier: async () => await catalogBarrier?.pass(),
   });
   return async (change, signal) => {
@@ -398,10 +391,10 @@ const ALTER_OPERATIONS: Partial<Record<AlterTable['change']['kind'], string>> = 
 };
 
 function newTableChanges(context: ServerDeps, { catalog, rows }: Stores): ChangeTable {
-  const { catalogBarrier, olderMembers } = rows;
+  const { catalogBarrier } = rows;
   const auditLog = new AuditLog({ ...context, clock: context.platform.clock });
   const passCatalogBarrier = async () => await catalogBarrier?.pass();
-  const changeTable = tableChanges({ catalog, olderMembers, catalogBarrier: passCatalogBarrier });
+  const changeTable = tableChanges({ catalog, catalogBarrier: passCatalogBarrier });
   return async (request, { caller, sentBy }) => {
     await changeTable(request, { caller });
     const { accountId, accessKeyId } = caller;
@@ -415,9 +408,9 @@ function newTableChanges(context: ServerDeps, { catalog, rows }: Stores): Change
 function newTableRestores(
   { clock, platform: { disk } }: ServerDeps,
   { objects }: Storage,
-  { catalog, magnetic, rows: { olderMembers } }: Stores,
+  { catalog, magnetic }: Stores,
 ): TableRestores {
-  return new TableRestores({ catalog, magnetic, objects, disk, clock, olderMembers });
+  return new TableRestores({ catalog, magnetic, objects, disk, clock });
 }
 
 /** Kills the process at the crash point that a test has selected. */

@@ -11,23 +11,16 @@
  */
 import {
   type Catalog,
-  EXPIRY_FORMAT,
+  formatOfRelease,
   RECORDS_FORMAT,
-  TRANSACTION_FORMAT,
-  VIEWS_FORMAT,
+  releaseOfFormat,
 } from '../../catalog/api.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
-import { type EarlierRelease, HELD_BACK } from '../../host/config/earlier-releases.ts';
+import { HELD_BACK } from '../../host/config/earlier-releases.ts';
 import { VERSION } from '../../host/process/version.ts';
 import type { ServerDeps } from '../deps.ts';
 import { compatibilityGauge } from '../metrics.ts';
 import type { Rows } from './rows.ts';
-
-const RELEASE_FORMATS: Readonly<Record<EarlierRelease, number>> = {
-  '0.4.0': VIEWS_FORMAT,
-  '0.5.0': EXPIRY_FORMAT,
-  '0.6.0': TRANSACTION_FORMAT,
-};
 
 /** How often a member checks whether the older members have been upgraded. */
 const MARK_POLL_MS = 1000;
@@ -40,7 +33,7 @@ export function announceRecordsFormat(
   const gauge = compatibilityGauge(registry);
   const { compatibleWith: release } = config;
   if (release === undefined) return RECORDS_FORMAT;
-  if (markedFormat > RELEASE_FORMATS[release]) {
+  if (markedFormat > formatOfRelease(release)) {
     gauge.set({ release }, 0);
     const marked = `the data is already marked for ${releaseOf(markedFormat)}`;
     logger.warn({ release }, `compatible-with comes too late: ${marked}, so ${release} refuses it`);
@@ -48,7 +41,7 @@ export function announceRecordsFormat(
   }
   gauge.set({ release }, 1);
   logger.warn({ release }, `compatible-with is set: ${HELD_BACK[release]}`);
-  return RELEASE_FORMATS[release];
+  return formatOfRelease(release);
 }
 
 /**
@@ -80,5 +73,5 @@ export async function startMarking(
 }
 
 function releaseOf(format: number): string {
-  return Object.entries(RELEASE_FORMATS).find(([, each]) => each === format)?.[0] ?? VERSION;
+  return releaseOfFormat(format) ?? VERSION;
 }

@@ -10,6 +10,7 @@ import {
   arrivingTables,
   type Catalog,
   type CatalogChange,
+  type CatalogMetadata,
   type CatalogState,
   storedFiles,
   type TileChanges,
@@ -28,7 +29,6 @@ import {
 import { trustedClock } from '../../maintenance/api.ts';
 import type { ServerDeps } from '../deps.ts';
 import { METADATA_LOG } from './data-directory.ts';
-import type { CatalogMetadata } from './open-metadata.ts';
 import type { Storage } from './storage.ts';
 
 export function newMagneticMetrics(registry: Registry, catalog: Catalog): MagneticMetrics {

@@ -5,9 +5,8 @@
  * Ids that lost records may have assigned to tables and tiles are never reused, so WAL rows and
  * objects cannot appear in the wrong table.
  */
-import { type CatalogRecord, type CatalogState, catalogModel } from '../../catalog/api.ts';
+import { type CatalogMetadata, type CatalogState, catalogModel } from '../../catalog/api.ts';
 import {
-  type Metadata,
   MetadataDamaged,
   openMetadata,
   restartFromSnapshot,
@@ -23,8 +22,6 @@ import type { Storage } from './storage.ts';
 const IDS_SKIPPED = 1_000_000;
 
 const shape = { model: catalogModel, prefix: METADATA_LOG };
-
-export type CatalogMetadata = Metadata<CatalogState, CatalogRecord>;
 
 export async function openCatalogMetadata(
   deps: ServerDeps,

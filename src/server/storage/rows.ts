@@ -5,8 +5,7 @@
 
 import type { LogIndex, ShardId } from '../../base/brand.ts';
 import { SHARD_WATCH_MS } from '../../base/limits/cluster.ts';
-import type { Catalog } from '../../catalog/api.ts';
-import { lacksMark, MUTATIONS_FORMAT, SNAPSHOT_10_FORMAT } from '../../catalog/api.ts';
+import type { Catalog, MemberFormats } from '../../catalog/api.ts';
 import {
   CatalogBarrier,
   ClusterReaders,
@@ -59,18 +58,10 @@ export interface Rows {
   readonly catalogBarrier: CatalogBarrier | undefined;
   /** The other processes that hold and read rows; undefined for a single server. */
   readonly others: ClusterReaders | undefined;
-  /**
-   * Names of the members whose RECORDS_FORMAT is lower; by default than that of mutations. This
-   * process counts as one until the metadata is marked with the format (compatibility.ts).
-   */
-  olderMembers(format?: number): readonly string[];
+  /** The formats that the members advertise, from which the catalog learns what is allowed. */
+  readonly formats: MemberFormats;
   /** Resolves with the highest RECORDS_FORMAT that all members support. */
   commonFormat(): Promise<number>;
-  /**
-   * Whether all live members read metadata of version 10. An older member exits when it meets such
-   * metadata, so none may be written otherwise.
-   */
-  allReadVersion10(): boolean;
   /** Adds shards up to this total; undefined for a single server. */
   readonly raiseShardCount: ((total: number) => Promise<void>) | undefined;
   /** Whether this process is the one that runs scheduled queries. */
@@ -143,10 +134,8 @@ export async function ownRows(
     peers: undefined,
     catalogBarrier: undefined,
     others: undefined,
-    olderMembers: (format = MUTATIONS_FORMAT) =>
-      recordsFormat < format || lacksMark(catalog.state, format) ? [report.name] : [],
+    formats: { self: report, present: [{ name: report.name, recordsFormat }], hasHeardAll: true },
     commonFormat: () => Promise.resolve(recordsFormat),
-    allReadVersion10: () => true,
     raiseShardCount: undefined,
     runsSchedules: () => isFirst(memory),
     members: () => [report],
@@ -222,16 +211,11 @@ export async function shareRows(
     },
     others,
     catalogBarrier,
-    olderMembers(format = MUTATIONS_FORMAT) {
-      const older = members.olderThan(format);
-      return older.length === 0 && lacksMark(catalog.state, format) ? [self.name] : older;
-    },
+    formats: members,
     async commonFormat() {
       while (!members.hasHeardAll) await timers.sleep(SHARD_WATCH_MS);
       return members.commonFormat;
     },
-    allReadVersion10: () =>
-      members.hasHeardAll && members.olderThan(SNAPSHOT_10_FORMAT).length === 0,
     raiseShardCount: (total) =>
       raiseShardCount(total, { catalog, members, logs, logName: shardLogName, untilOwned: pass }),
     runsSchedules: () => runsSchedules(members, memory),

@@ -2,7 +2,12 @@
 
 import type { StoreRule } from '../../access/api.ts';
 import { METADATA_SAVE_MS } from '../../base/limits/substrate.ts';
-import { type Catalog, COMMIT_PROTOCOL_FORMAT, createCatalog } from '../../catalog/api.ts';
+import {
+  type Catalog,
+  type CatalogMetadata,
+  createCatalog,
+  type MemberFormats,
+} from '../../catalog/api.ts';
 import { MEMBER_TOKEN_HEADER } from '../../cluster/api.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
 import { seldom } from '../../host/seldom.ts';
@@ -17,7 +22,7 @@ import { openBuckets, withFence } from './buckets.ts';
 import { clusterStorage } from './cluster-storage.ts';
 import { announceRecordsFormat } from './compatibility.ts';
 import { newMagneticMetrics, openMagneticStore } from './magnetic.ts';
-import { type CatalogMetadata, openCatalogMetadata } from './open-metadata.ts';
+import { openCatalogMetadata } from './open-metadata.ts';
 import { isFirst, ownRows, type Rows, type SharedRowsOptions, shareRows } from './rows.ts';
 import { directoryStorage, memoryStorage, type Storage } from './storage.ts';
 
@@ -52,28 +57,31 @@ export async function openStores(
   const { config, clock, registry, platform } = deps;
   const metadata = await openCatalogMetadata(deps, storage);
   // Which versions the other members run is not known until the rows have been opened.
-  let olderMembers: Rows['olderMembers'] | undefined;
-  const catalog = createCatalog({
+  let formats: MemberFormats | undefined;
+  const catalog: Catalog = createCatalog({
     metadata,
     clock,
     accountId: config.accountId,
     // In-memory servers skip soft deletion: they are for tests, which create many tables.
-    keepsTables: () => config.keepDeletedMs > 0 && !config.inMemory && !olderMembers?.().length,
-    olderMembers: (format) => olderMembers?.(format) ?? [],
+    keepsTables: () =>
+      config.keepDeletedMs > 0 &&
+      !config.inMemory &&
+      catalog.compatibility.allows('soft-deleted-tables'),
+    members: () => formats,
   });
   const metrics = newMagneticMetrics(registry, catalog);
   const magnetic = await openMagneticStore(deps, storage, {
     catalog,
     metadata,
     metrics,
-    areFencesHonored: () => olderMembers?.(COMMIT_PROTOCOL_FORMAT).length === 0,
+    areFencesHonored: () => formats !== undefined && catalog.compatibility.allows('commit-fences'),
   });
   const { buckets, ownBuckets, close } = await openBuckets(deps, storage, {
     catalog,
     ...member,
   });
   const rows = await openRows(deps, storage, { ...member, catalog });
-  olderMembers = rows.olderMembers;
+  formats = rows.formats;
   const saving = new BackgroundTask({
     timers: platform.timers,
     intervalMs: METADATA_SAVE_MS,

@@ -9,10 +9,10 @@ import {
   attributeNameError,
   checkAdditions,
   dimensionNameError,
-  type RestoredDefinition,
   SCALAR_TYPES,
   type SchemaAdditions,
   type SchemaError,
+  type TableDefinition,
   TableSchema,
   utf8Length,
 } from '../../catalog/api.ts';
@@ -25,7 +25,7 @@ const SETTINGS_BYTES = 2048;
 export function definitionOf(
   { columns, comment, traits }: NewTable,
   nowMs: number,
-): RestoredDefinition {
+): TableDefinition {
   checkComment(comment);
   const additions = checkedAdditions(TableSchema.empty, columns);
   const timeError = traits.timeName && attributeNameError(traits.timeName, 'store');
@@ -39,7 +39,7 @@ export function definitionOf(
       columns.some(({ kind, type }) => kind === 'measure_value' && type === scalar),
     ),
   };
-  const definition: RestoredDefinition = {
+  const definition: TableDefinition = {
     createdMs: nowMs,
     updatedMs: nowMs,
     comment,

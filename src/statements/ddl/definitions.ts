@@ -4,7 +4,7 @@
  *
  * A new table must not be visible without its columns and comments, even after a crash, or a retry
  * with IF NOT EXISTS would accept it. It is therefore created like the restore of an empty table
- * (catalog/tables/decide-table-restore.ts): hidden, and then given its name by one record.
+ * (catalog/tables/decide-staged-table.ts): hidden, and then given its name by one record.
  */
 import { assertNever } from '../../base/assert.ts';
 import { databaseResource, tableResource } from '../../base/caller.ts';
@@ -13,11 +13,9 @@ import {
   type AccountCatalog,
   type Catalog,
   dimensionNameError,
-  EXPIRY_FORMAT,
   missingTable,
   type PartitionKeyRequest,
   shownColumns,
-  TABLE_RESTORE_FORMAT,
   type TableEntry,
 } from '../../catalog/api.ts';
 import type { Clock } from '../../host/clock.ts';
@@ -37,8 +35,6 @@ export interface DefinitionDeps {
   readonly clock: Clock;
   /** The region of the KMS key ARN of a new database. */
   readonly region: string;
-  /** Returns the cluster members whose version is too old to read records of the format. */
-  readonly olderMembers: (format?: number) => readonly string[];
   /** Resolves when all other members have caught up with the metadata log. */
   readonly catalogBarrier: () => Promise<void>;
   /** Logs a change, or its failure if there is the name of an error. */
@@ -141,10 +137,10 @@ export class Definitions {
     const keyError =
       partitionKey === undefined ? undefined : dimensionNameError(partitionKey, 'store');
     if (keyError !== undefined) throw validation(keyError);
-    requireUpgraded(this.#deps.olderMembers(TABLE_RESTORE_FORMAT));
+    this.#deps.catalog.compatibility.require('staged-tables');
     const isKept = newTable.traits.isLookup || newTable.isTimeGuessed;
     const database = isKept ? undefined : this.#account.database(name.database);
-    const table = await this.#account.startTableRestore({
+    const table = await this.#account.stageTable({
       ...name,
       definition: definitionOf(newTable, this.#deps.clock.nowMs()),
       retention: retentionOf(properties, database?.retention),
@@ -153,7 +149,7 @@ export class Definitions {
     });
     await whileHidden?.(table);
     // If another statement takes the name first, the hidden table expires by itself.
-    await this.#account.completeTableRestore(table.id);
+    await this.#account.publishTable(table.id);
     return table;
   }
 
@@ -206,22 +202,17 @@ export class Definitions {
     }
     const comments = comment ? { comments: [[name, comment] as const] } : {};
     const additions = { ...checkedAdditions(schema, [column]), ...comments };
-    if (comment) requireUpgraded(this.#deps.olderMembers());
+    if (comment) this.#deps.catalog.compatibility.require('statements');
     const outcome = await this.#deps.catalog.extendSchema(table.id, additions);
     if (outcome.kind === 'table-gone') throw missingTable(table.name);
     if (outcome.kind === 'refused') throw schemaError(outcome.error);
-    if (!comment || this.#deps.olderMembers(EXPIRY_FORMAT).length === 0) return true;
+    if (!comment || this.#deps.catalog.compatibility.allows('column-comments-in-one-record'))
+      return true;
     // Members on 0.4.0 need a second record for the comment.
     const change = { kind: 'comment', column: name, comment } as const;
     await this.#account.alterTable({ ...definition.table, change });
     return true;
   }
-}
-
-export function requireUpgraded(olderMembers: readonly string[]): void {
-  if (olderMembers.length === 0) return;
-  const names = olderMembers.join(', ');
-  throw validation(`The statement can run when all members run this version. Older: ${names}.`);
 }
 
 /** The error that IF EXISTS or IF NOT EXISTS turns into a success. */

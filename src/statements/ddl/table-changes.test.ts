@@ -1,17 +1,16 @@
 import { expect, test } from 'vitest';
-import { newCatalog } from '../../../test/support/components/new-catalog.ts';
+import { membersOn, newCatalog } from '../../../test/support/components/new-catalog.ts';
 import { tableChanges } from './table-changes.ts';
 
 test('members of an older version are named before anything changes, and others are told', async () => {
-  const { catalog, metadata } = await newCatalog();
+  const { catalog, metadata, joinMembers } = await newCatalog();
   await catalog.own.createDatabase({ name: 'iot', region: 'us-east-1' });
   const table = { database: 'iot', table: 'sensors' };
   await catalog.own.createTable(table);
   const order: string[] = [];
-  const older = ['b2'];
+  joinMembers(membersOn(1, 'b2'));
   const change = tableChanges({
     catalog,
-    olderMembers: () => older,
     catalogBarrier: async () => void order.push(`told of ${catalog.own.table(table).comment}`),
   });
   const request = { ...table, change: { kind: 'comment', comment: 'x' } } as const;
@@ -19,7 +18,7 @@ test('members of an older version are named before anything changes, and others 
   const { position } = metadata;
   await expect(change(request, by)).rejects.toThrow(/Older: b2/);
   expect(metadata.position).toBe(position);
-  older.pop();
+  joinMembers(undefined);
   await change(request, by);
   expect(order).toEqual(['told of x']);
 });

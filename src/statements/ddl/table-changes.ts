@@ -4,47 +4,29 @@
  * time.
  */
 import { validation } from '../../base/errors.ts';
-import {
-  type AlterTable,
-  type Catalog,
-  type ChangeVeto,
-  EXPIRY_FORMAT,
-  METRICS_FORMAT,
-  VIEWS_FORMAT,
-} from '../../catalog/api.ts';
-import type { ChangeTable } from '../../query/execute/api.ts';
+import type { AlterTable, Catalog, ChangeVeto, Feature } from '../../catalog/api.ts';
 import { scheduledQueriesError } from '../../mutations/dependent-queries.ts';
+import type { ChangeTable } from '../../query/execute/api.ts';
 
 export interface TableChangesOptions {
   readonly catalog: Catalog;
-  /** Returns the cluster members whose version is too old to read the record. */
-  readonly olderMembers: (format?: number) => readonly string[];
   /** Resolves when all other members have caught up with the metadata log. */
   readonly catalogBarrier: () => Promise<void>;
 }
 
 export function tableChanges(options: TableChangesOptions): ChangeTable {
-  const { catalog, olderMembers, catalogBarrier } = options;
+  const { catalog, catalogBarrier } = options;
   return async (request, { caller: { accountId } }) => {
-    const format = formatOf(request);
-    const older = olderMembers(format);
-    if (older.length > 0) {
-      const names = older.join(', ');
-      throw validation(
-        format !== undefined && format >= EXPIRY_FORMAT
-          ? `Materialized views can be created when all members run this version without --compatible-with. Older: ${names}.`
-          : `Tables can be changed when all members run this version. Older: ${names}.`,
-      );
-    }
+    catalog.compatibility.require(featureOf(request));
     await catalog.forAccount(accountId).alterTable(request, rejectIfJobsBreak(request));
     await catalogBarrier();
   };
 }
 
-function formatOf({ change }: AlterTable): number | undefined {
-  if (change.kind !== 'create-view') return undefined;
-  if (change.materialized?.isDownsampled) return METRICS_FORMAT;
-  return change.materialized ? EXPIRY_FORMAT : VIEWS_FORMAT;
+function featureOf({ change }: AlterTable): Feature {
+  if (change.kind !== 'create-view') return 'statements';
+  if (change.materialized?.isDownsampled) return 'downsampled-views';
+  return change.materialized ? 'materialized-views' : 'views';
 }
 
 const NAME_CHANGES: ReadonlySet<AlterTable['change']['kind']> = new Set([

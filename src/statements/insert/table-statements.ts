@@ -4,7 +4,7 @@
  */
 import { tableResource } from '../../base/caller.ts';
 import { ServiceError, validation } from '../../base/errors.ts';
-import { EXPIRY_FORMAT, type OpenInsert, type TableEntry } from '../../catalog/api.ts';
+import type { OpenInsert, TableEntry } from '../../catalog/api.ts';
 import type {
   InsertRequest,
   InsertResult,
@@ -12,8 +12,8 @@ import type {
   TableStatements,
 } from '../../query/execute/api.ts';
 import { type AtomicWriteDeps, earlierAttempt } from '../../transactions/atomic-write.ts';
-import { type DefinitionDeps, Definitions, requireUpgraded } from '../ddl/definitions.ts';
 import { InsertLog } from '../../transactions/insert-log.ts';
+import { type DefinitionDeps, Definitions } from '../ddl/definitions.ts';
 import { type InsertDeps, InsertRun, tableGone } from './insert-run.ts';
 
 export interface StatementDeps extends DefinitionDeps, InsertDeps, AtomicWriteDeps {
@@ -27,7 +27,7 @@ export function tableStatements(deps: StatementDeps): TableStatements {
     async insert(request, sender, signal) {
       signal.throwIfAborted();
       // Older members would store the rows without the id that undoes them.
-      requireUpgraded(deps.olderMembers(request.onConflict && EXPIRY_FORMAT));
+      deps.catalog.compatibility.require(request.onConflict ? 'upserts' : 'statements');
       if (request.onConflict === 'replace' && !deps.keepsDeleted)
         throw validation('ON CONFLICT DO UPDATE needs --keep-deleted above 0, for a rollback.');
       deps.rollbacks.executing.add(request.loadId);

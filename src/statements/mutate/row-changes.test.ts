@@ -1,14 +1,12 @@
 import { expect, test } from 'vitest';
-import { newCatalog, OWNER } from '../../../test/support/components/new-catalog.ts';
+import { membersOn, newCatalog, OWNER } from '../../../test/support/components/new-catalog.ts';
 import { newIngest } from '../../../test/support/components/new-ingest.ts';
-import { COMMIT_PROTOCOL_FORMAT, EXPIRY_FORMAT } from '../../catalog/api.ts';
 import type { RowsChange } from '../../query/execute/api.ts';
 import { newMutationId } from '../../transactions/mutation-id.ts';
-import { type RowChangesOptions, rowChanges } from './row-changes.ts';
 import { tableChanges } from '../ddl/table-changes.ts';
+import { type RowChangesOptions, rowChanges } from './row-changes.ts';
 
 const message = /when all members run this version\. Older: member-b, member-c\.$/;
-const olderMembers = () => ['member-b', 'member-c'];
 /** Stands for the stores of a table without objects. */
 const NO_OBJECTS = {
   magnetic: {
@@ -23,10 +21,11 @@ const NO_OBJECTS = {
 };
 
 test('statements are refused while there are members that could not read of the change', async () => {
-  const { catalog, clock } = await newCatalog();
+  const { catalog, clock, joinMembers } = await newCatalog();
+  joinMembers(membersOn(1, 'member-b', 'member-c'));
   const catalogBarrier = async () => {};
   const change = {} as Parameters<ReturnType<typeof rowChanges>>[0];
-  const options = { ...NO_OBJECTS, catalog, clock, olderMembers, catalogBarrier };
+  const options = { ...NO_OBJECTS, catalog, clock, catalogBarrier };
   const { signal } = new AbortController();
   await expect(rowChanges(options as unknown as RowChangesOptions)(change, signal)).rejects.toThrow(
     message,
@@ -40,14 +39,13 @@ test('a statement that takes hours notices that it was carried out elsewhere mea
   const { catalog, clock, memory, table } = await newIngest();
   const startMs = clock.nowMs();
   let nowMs = startMs;
-  const changeTiles = async (decide: (state: object) => unknown) => {
+  const commit = async (decide: (state: object) => unknown) => {
     nowMs += 2 * 3_600_000;
     decide({ ...catalog.state, changes: [{ id: 'same', atMs: startMs + 1, rows: 7 }] });
   };
   const options = {
-    catalog: { state: catalog.state, changeTiles },
+    catalog: { state: catalog.state, commit, compatibility: catalog.compatibility },
     clock: { nowMs: () => nowMs },
-    olderMembers: () => [],
     catalogBarrier: async () => {},
     reached() {},
     ...NO_OBJECTS,
@@ -69,13 +67,13 @@ test('a statement that takes hours notices that it was carried out elsewhere mea
 });
 
 test.each([
-  ['delete', COMMIT_PROTOCOL_FORMAT],
-  ['drop-measure', COMMIT_PROTOCOL_FORMAT],
-  ['set-data-type', EXPIRY_FORMAT],
+  ['delete', 6],
+  ['drop-measure', 6],
+  ['set-data-type', 10],
 ])('%s is refused while a member would apply it differently', async (kind, needed) => {
-  const { catalog, clock } = await newCatalog();
-  const older = (format = 0) => (format >= needed ? olderMembers() : []);
-  const given = { ...NO_OBJECTS, catalog, clock, olderMembers: older };
+  const { catalog, clock, joinMembers } = await newCatalog();
+  joinMembers(membersOn(needed - 1, 'member-b', 'member-c'));
+  const given = { ...NO_OBJECTS, catalog, clock };
   const options = given as unknown as RowChangesOptions;
   const change = { kind } as RowsChange;
   await expect(rowChanges(options)(change, new AbortController().signal)).rejects.toThrow(message);

@@ -21,17 +21,8 @@ import { RowsLocked, type ServiceError, validation } from '../../base/errors.ts'
 import { METADATA_RECORD_BYTES_MAX } from '../../base/limits/substrate.ts';
 import { CHANGE_REPEATED_MS_MAX, CHANGE_TRIES_MAX } from '../../base/limits/write.ts';
 import { quotedName } from '../../base/text/sql-quotes.ts';
-import {
-  type CatalogState,
-  COMMIT_PROTOCOL_FORMAT,
-  EXPIRY_FORMAT,
-  TRANSACTION_FORMAT,
-  transactionOf,
-  untilInsertsEnd,
-} from '../../catalog/api.ts';
-import type { ChangeRows, MutationResult, RowsChange } from '../../query/execute/api.ts';
+import { batchOf, type CatalogState, untilInsertsEnd } from '../../catalog/api.ts';
 import type { ReachCrashPoint } from '../../maintenance/crash-points.ts';
-import { deletedRowsOf, firstMutationId, newMutationId } from '../../transactions/mutation-id.ts';
 import { inlineManifest } from '../../maintenance/offload/inline-manifest.ts';
 import {
   busyError,
@@ -41,6 +32,8 @@ import {
   tooLargeError,
 } from '../../mutations/table-mutation.ts';
 import { keptWritingError } from '../../mutations/type-change.ts';
+import type { ChangeRows, MutationResult, RowsChange } from '../../query/execute/api.ts';
+import { deletedRowsOf, firstMutationId, newMutationId } from '../../transactions/mutation-id.ts';
 
 /** Runs `work` while the writes to a table wait. `id` must be that of no other statement. */
 export type PausingWrites = <T>(
@@ -50,8 +43,6 @@ export type PausingWrites = <T>(
 
 export interface RowChangesOptions extends TableMutationOptions {
   readonly reached: ReachCrashPoint;
-  /** Returns the cluster members whose version is too old to read the record. */
-  readonly olderMembers: (format?: number) => readonly string[];
   /** Resolves when all other members have caught up with the metadata log. */
   readonly catalogBarrier: () => Promise<void>;
   /** Without it, a change of type succeeds only if nothing is written for a moment. */
@@ -75,7 +66,7 @@ export function rowChanges(options: RowChangesOptions): ChangeRows {
   return async (change, signal) => {
     const { caller, execute, queryId, id, companions = [] } = change;
     const others = companions.map((each): RowsChange => ({ ...each, caller, execute, queryId }));
-    if (options.olderMembers(TRANSACTION_FORMAT).length === 0)
+    if (options.catalog.compatibility.allows('batches'))
       return await run([change, ...others], signal);
     // Version 0.5.0 needs a commit for each table.
     const result = await run([change], signal);
@@ -172,12 +163,12 @@ class Mutation {
   /** Resolves with undefined after a conflict, or if there are objects whose outcome is not known. */
   async #commit(): Promise<readonly Decision[] | undefined> {
     let decisions: readonly Decision[] | undefined;
-    const isCommitted = await this.#options.catalog.changeTiles((state) => {
+    const isCommitted = await this.#options.catalog.commit((state) => {
       // Being called again means that the previous record was not committed.
       this.#isCommitting = false;
       decisions = this.#decide(state);
       if (decisions === undefined || decisions.some(({ offloaded }) => offloaded)) return undefined;
-      const whole = transactionOf(decisions.flatMap(({ record }) => record ?? []));
+      const whole = batchOf(decisions.flatMap(({ record }) => record ?? []));
       if (whole && Buffer.byteLength(JSON.stringify(whole)) > METADATA_RECORD_BYTES_MAX)
         throw tooLargeError();
       this.#isCommitting = whole !== undefined;
@@ -218,12 +209,8 @@ class Mutation {
   }
 
   #checkMembers(): void {
-    // An older member would move the column to the end, or commit without a check for conflicts.
-    const format = this.#change.kind === 'set-data-type' ? EXPIRY_FORMAT : COMMIT_PROTOCOL_FORMAT;
-    const older = this.#options.olderMembers(format);
-    if (older.length === 0) return;
-    const names = older.join(', ');
-    throw validation(`Rows can be changed when all members run this version. Older: ${names}.`);
+    const feature = this.#change.kind === 'set-data-type' ? 'type-changes' : 'mutations';
+    this.#options.catalog.compatibility.require(feature);
   }
 }
 

@@ -6,7 +6,13 @@ import { pino } from 'pino';
 import { expect, onTestFinished, test } from 'vitest';
 import { assertDefined } from '../../../src/base/assert.ts';
 import type { Nanos } from '../../../src/base/brand.ts';
-import { type CatalogState, catalogModel, type TileRecord } from '../../../src/catalog/api.ts';
+import {
+  type CatalogState,
+  catalogModel,
+  createCatalog,
+  type TileOperation,
+} from '../../../src/catalog/api.ts';
+import { systemClock } from '../../../src/host/clock.ts';
 import { METADATA_LOG } from '../../../src/server/storage/data-directory.ts';
 import { directoryStorage } from '../../../src/server/storage/storage.ts';
 import { openMetadata } from '../../../src/substrate/metadata/api.ts';
@@ -16,7 +22,7 @@ import { point, startClockedServer } from '../../support/servers/clocked-server.
 const nanos = (ms: number) => (BigInt(ms) * 1_000_000n) as Nanos;
 
 /** Returns a cut through the middle of the only tile's rows, and a seal of all of them below it. */
-function damageOf({ tables, tiles, next }: CatalogState, cutMs: number): readonly TileRecord[] {
+function damageOf({ tables, tiles, next }: CatalogState, cutMs: number): readonly TileOperation[] {
   const [table] = tables.keys();
   const { id: tile, active } = assertDefined(
     tiles.within(assertDefined(table, 'a table'))[0],
@@ -37,9 +43,9 @@ function damageOf({ tables, tiles, next }: CatalogState, cutMs: number): readonl
   const generations = [assertDefined(active, 'hot rows')];
   const above = [next.tile, next.tile + 1] as (typeof tile)[];
   return [
-    { v: 1, kind: 'tile-cut', tile, at: `${nanos(cutMs)}`, spaceCuts: [`${2n ** 63n}`], above },
-    { v: 1, kind: 'generation-frozen', tile },
-    { v: 1, kind: 'tile-sealed', tile, generations, removed: [], added: [object] },
+    { kind: 'tile-cut', tile, at: `${nanos(cutMs)}`, spaceCuts: [`${2n ** 63n}`], above },
+    { kind: 'generation-frozen', tile },
+    { kind: 'tile-sealed', tile, generations, removed: [], added: [object] },
   ];
 }
 
@@ -61,9 +67,9 @@ async function damage(dataDir: string, cutMs: number): Promise<void> {
     onSnapshotFailed: fail,
     onLost: fail,
   });
-  for (const record of damageOf(metadata.state, cutMs)) {
-    await metadata.append(record, metadata.position);
-  }
+  const catalog = createCatalog({ metadata, clock: systemClock, accountId: '000000000000' });
+  for (const operation of damageOf(catalog.state, cutMs))
+    expect(await catalog.commit(() => operation)).toBe(true);
   await metadata.close();
   await storage.release();
 }

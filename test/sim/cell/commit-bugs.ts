@@ -3,11 +3,11 @@
  * the garbage collector.
  */
 import {
-  recordsIn,
+  batchOf,
+  operationsIn,
   storedObjects,
   type TableEntry,
-  type TileRecord,
-  transactionOf,
+  type TableOperation,
 } from '../../../src/catalog/api.ts';
 import type { Member } from '../../../src/server/member.ts';
 import type { InjectedBug, StartedMember } from './injected-bugs.ts';
@@ -17,8 +17,8 @@ export const COMMIT_BUGS = {
     description: 'a commit that times out is taken for failed, which releases the hold on its tile',
     afterStart({ member }) {
       const { catalog } = member.stores;
-      const changeTiles = catalog.changeTiles.bind(catalog);
-      catalog.changeTiles = (decide) => changeTiles(decide, { leavesUnknown: true });
+      const commit = catalog.commit.bind(catalog);
+      catalog.commit = (decide) => commit(decide, { leavesUnknown: true });
     },
   },
   'unfenced-garbage-collection': {
@@ -72,13 +72,13 @@ function holdObjectsLate({ member }: StartedMember): void {
 
 function editRecords(
   { stores: { catalog } }: Member,
-  edit: (record: TileRecord) => TileRecord,
+  edit: (record: TableOperation) => TableOperation,
 ): void {
-  const changeTiles = catalog.changeTiles.bind(catalog);
-  catalog.changeTiles = (decide, options) =>
-    changeTiles((state) => {
+  const commit = catalog.commit.bind(catalog);
+  catalog.commit = (decide, options) =>
+    commit((state) => {
       const record = decide(state);
-      return record && transactionOf(recordsIn(record).map(edit));
+      return record && batchOf(operationsIn(record).map(edit));
     }, options);
 }
 
@@ -118,7 +118,7 @@ function rewriteWithPlannedSchema({ member }: StartedMember): void {
     };
   });
   editRecords(member, (record) => {
-    if (record.kind !== 'rows-changed' || record.read === undefined) return record;
+    if (record.kind !== 'mutation-committed' || record.read === undefined) return record;
     const anySchema = [Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER] as const;
     return { ...record, read: { ...record.read, schema: anySchema } };
   });

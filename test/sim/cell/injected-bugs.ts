@@ -178,8 +178,7 @@ function expireByWrongClock({ member, parts }: StartedMember): void {
       if (!objects.some(({ maxTime }) => maxTime < horizon)) continue;
       const removed = objects.map(({ key }) => key);
       catalog
-        .changeTiles(() => ({
-          v: 1,
+        .commit(() => ({
           kind: 'tile-sealed',
           tile: id,
           generations: [],

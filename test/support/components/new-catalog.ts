@@ -2,26 +2,25 @@
 import { accountOwner } from '../../../src/access/api.ts';
 import {
   type Catalog,
-  type CatalogRecord,
-  type CatalogState,
+  type CatalogMetadata,
   catalogModel,
   createCatalog,
+  formatOfRelease,
+  type MemberFormats,
 } from '../../../src/catalog/api.ts';
 import { ManualClock } from '../../../src/host/clock.ts';
-import {
-  type GuardedLog,
-  guardOwnLog,
-  type Metadata,
-  openMetadata,
-} from '../../../src/substrate/metadata/api.ts';
+import type { EarlierRelease } from '../../../src/host/config/earlier-releases.ts';
+import { type GuardedLog, guardOwnLog, openMetadata } from '../../../src/substrate/metadata/api.ts';
 import { InMemoryObjects, type Objects } from '../../../src/substrate/objects/api.ts';
 import { InMemoryLogs } from '../../../src/substrate/wal/api.ts';
 import { FaultyDisk } from '../faults/faulty-disk.ts';
 
 export interface CatalogWorld {
   readonly catalog: Catalog;
-  readonly metadata: Metadata<CatalogState, CatalogRecord>;
+  readonly metadata: CatalogMetadata;
   readonly clock: ManualClock;
+  /** Makes the catalog allow only what these members support. Without members, it allows all. */
+  joinMembers(members: MemberFormats | undefined): void;
   /** Closes the catalog and opens it again from what is durable. */
   reopen(): Promise<CatalogWorld>;
 }
@@ -66,9 +65,20 @@ export async function shareCatalog(
     onSnapshotFailed: fail,
     onLost: fail,
   });
+  let members: MemberFormats | undefined;
   return {
-    catalog: createCatalog({ metadata, clock, accountId: ACCOUNT }),
+    catalog: createCatalog({ metadata, clock, accountId: ACCOUNT, members: () => members }),
     metadata,
     clock,
+    joinMembers(joined) {
+      members = joined;
+    },
   };
+}
+
+/** Returns members that run an earlier release, or a still older one that has this format. */
+export function membersOn(release: EarlierRelease | number, ...names: string[]): MemberFormats {
+  const recordsFormat = typeof release === 'number' ? release : formatOfRelease(release);
+  const present = names.map((name) => ({ name, recordsFormat }));
+  return { self: { name: 'self' }, present, hasHeardAll: true };
 }

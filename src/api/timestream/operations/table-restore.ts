@@ -23,7 +23,7 @@ const CREATE = {
   TableName: NAME,
   Tags: TAGS,
   ...TABLE_PROPERTIES,
-  /** A RestoredDefinition as JSON. */
+  /** A TableDefinition as JSON. */
   Definition: required(text()),
 };
 const MEASURE = structure({
@@ -51,7 +51,7 @@ export function createTableRestore(deps: Deps): Handler {
     const settings = tablePropertiesFrom(properties);
     requireReports(context.caller, settings.magneticWrites?.rejectedDataLocation?.s3);
     deps.tableRestores.requireSupport();
-    const { id } = await account.startTableRestore({
+    const { id } = await account.stageTable({
       database: DatabaseName,
       table: TableName,
       ...settings,
@@ -104,7 +104,7 @@ export function uploadRestoredChunk(deps: Deps): Handler {
 export function completeTableRestore(deps: Deps): Handler {
   return async (body, context) => {
     const account = accountOf(deps, context);
-    await account.completeTableRestore(readRequest(body, RESTORE).RestoreId as TableId);
+    await account.publishTable(readRequest(body, RESTORE).RestoreId as TableId);
     return '{}';
   };
 }

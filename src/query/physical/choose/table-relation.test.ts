@@ -103,8 +103,7 @@ async function store(world: IngestWorld, ...rows: readonly Row[]): Promise<void>
   const plan = { layout, relation, path: staged, sortFirst: { kind: 'measure' as const } };
   const contents = assertDefined(await writeObject(engine, plan), 'rows');
   const object = { ...contents, ...(await magnetic.put(id, staged)) };
-  await world.catalog.changeTiles(() => ({
-    v: 1,
+  await world.catalog.commit(() => ({
     kind: 'tile-sealed',
     tile: TILE,
     generations: [],
@@ -114,8 +113,7 @@ async function store(world: IngestWorld, ...rows: readonly Row[]): Promise<void>
 }
 
 async function roll({ catalog }: IngestWorld): Promise<void> {
-  await catalog.changeTiles(({ next }) => ({
-    v: 1,
+  await catalog.commit(({ next }) => ({
     kind: 'generation-opened',
     tile: TILE,
     generation: next.tile as number as GenerationId,

@@ -1,40 +1,42 @@
 /**
- * Validates the steps that restore a table from a backup into a running server:
+ * Validates the steps that create a table with a full definition. The table is first *staged*,
+ * which means that it is hidden, and is *published* when it is ready:
  *
- *   table-restore-started ─► schema-extended … ─► rows-changed … ─► table-restored
- *   hidden, with empty tiles   measure names      one per object     it gets its name
+ *   table-staged ───────────► schema-extended … ─► objects-added … ─► table-published
+ *   hidden, with empty tiles  measure names        one per object     it gets its name
  *
- * Until the last step, the table is stored as soft-deleted. No query sees it partially restored,
- * and it is removed like any deleted table if the client never finishes.
+ * A restore from a backup takes all four steps, and CREATE TABLE only the first and the last. A
+ * staged table is stored as soft-deleted. No query sees it before it is complete, and it is removed
+ * like any deleted table if it is never published.
  */
 import type { TableId } from '../../base/brand.ts';
 import { ServiceError, validation } from '../../base/errors.ts';
 import { RESTORE_DEFINITION_BYTES_MAX, RESTORE_MS_MAX } from '../../base/limits/backup.ts';
 import { STORED_TYPES } from '../../base/types.ts';
-import type { StartTableRestore } from '../catalog.ts';
+import type { StageTable } from '../catalog.ts';
 import type { AccountState } from '../catalog-state.ts';
 import type { Decision } from '../decision.ts';
 import { changedAccount } from '../fold-account.ts';
 import { areTraits } from '../kinds/table-traits.ts';
-import type { RestoredDefinition, TableRestoreStarted } from '../log/records.ts';
 import { missingDatabase } from '../missing.ts';
+import type { TableDefinition, TableStaged } from '../operations.ts';
 import { utf8Length } from './column-names.ts';
 import { decideCreateTable, takenError } from './decide-table.ts';
 import type { TableEntry } from './entries.ts';
 import { SCALAR_TYPES } from './schema-columns.ts';
 
-export function decideStartRestore(
+export function decideStageTable(
   state: AccountState,
-  { definition, ...request }: StartTableRestore,
+  { definition, ...request }: StageTable,
   nowMs: number,
 ): Decision {
   const created = decideCreateTable(state, request, nowMs);
   if (created instanceof Error || created?.kind !== 'table-created') return created;
   if (!isDefinition(definition)) return validation('The definition of the table is malformed.');
   const { createdMs, updatedMs, comment, schema, cuts, isNew } = definition;
-  const record: TableRestoreStarted = {
+  const operation: TableStaged = {
     ...created,
-    kind: 'table-restore-started',
+    kind: 'table-staged',
     definition: {
       createdMs,
       updatedMs,
@@ -45,32 +47,32 @@ export function decideStartRestore(
     },
     expiresMs: nowMs + RESTORE_MS_MAX,
   };
-  if (utf8Length(JSON.stringify(record)) > RESTORE_DEFINITION_BYTES_MAX) {
+  if (utf8Length(JSON.stringify(operation)) > RESTORE_DEFINITION_BYTES_MAX) {
     return validation(
       `The columns and tiles of the table take more than ${RESTORE_DEFINITION_BYTES_MAX} bytes ` +
         'to describe. Restore the backup into a new data directory instead.',
     );
   }
   try {
-    changedAccount(state, record);
-    return record;
+    changedAccount(state, operation);
+    return operation;
   } catch {
     return validation('The tiles of the table do not cover it exactly.');
   }
 }
 
-/** Completing a restore a second time does nothing, so that the request can be retried. */
-export function decideCompleteRestore(state: AccountState, id: TableId): Decision {
+/** Publishing a table a second time does nothing, so that the request can be retried. */
+export function decidePublishTable(state: AccountState, id: TableId): Decision {
   const completed = state.tables.get(id);
   if (completed?.account === state.account && completed.droppedMs === undefined) return undefined;
-  const table = tableInRestore(state, id);
+  const table = stagedTable(state, id);
   if (table instanceof ServiceError) return table;
   const database = state.databases.get(table.database);
   if (database === undefined) return missingDatabase(table.database);
-  return takenError(state, database, table.name) ?? { v: 1, kind: 'table-restored', id };
+  return takenError(state, database, table.name) ?? { kind: 'table-published', id };
 }
 
-export function tableInRestore(state: AccountState, id: TableId): TableEntry | ServiceError {
+export function stagedTable(state: AccountState, id: TableId): TableEntry | ServiceError {
   const table = state.tables.get(id);
   if (table?.isRestoring && table.account === state.account) return table;
   return new ServiceError('ResourceNotFoundException', `The table restore ${id} does not exist.`);
@@ -97,7 +99,7 @@ function indexInto(list: unknown): Check {
   return (value) => Number.isInteger(value) && Array.isArray(list) && Number(value) in list;
 }
 
-function isDefinition(value: unknown): value is RestoredDefinition {
+function isDefinition(value: unknown): value is TableDefinition {
   const { createdMs, updatedMs, comment = '', schema, cuts } = Object(value);
   const { dimensions, attributes, comments = [], seriesKeys = [], ...rest } = Object(schema);
   const { formerDimensions = [], formerAttributes = [], unusedScalarTypes = [] } = rest;
