@@ -88,14 +88,16 @@ export {
   tablesOfAccount,
 } from './catalog-state.ts';
 export { type CatalogOptions, createCatalog } from './folded-catalog.ts';
+export { fitToKey } from './kinds/declared-key.ts';
 export { listedTables, markerSettings } from './kinds/marker-tables.ts';
+export { canHoldSamples } from './kinds/sample-tables.ts';
 export {
   DEFAULT_MEASURE_NAME,
-  type KeyType,
-  keyTypeOf,
+  type KindDescription,
   LOOKUP_TIME,
-  type TableTraits,
-} from './kinds/table-traits.ts';
+  TableKind,
+} from './kinds/table-kind.ts';
+export { keyTypeOf, type TableTraits } from './kinds/table-traits.ts';
 export { accountToJson, tableToJson } from './log/account-json.ts';
 export { catalogModel, namedFilesCodec } from './log/catalog-model.ts';
 export {
@@ -185,13 +187,16 @@ export {
   openInsert,
 } from './transactions/inserts.ts';
 export type { TableLock } from './transactions/table-locks.ts';
+export { asOrdinaryTable, movedViewLinks } from './views/copied-views.ts';
 export { kindOfTable } from './views/decide-view.ts';
 export { isCurrentRefresh } from './views/fold-views.ts';
 export {
   allViewsOf,
   backfilledBins,
+  binsOf,
+  computedBins,
   downsampledViews,
-  finalBefore,
+  feedsViews,
   finalBins,
   ignoredBins,
   isDownsampled,
@@ -202,19 +207,26 @@ export {
   type MaterializedView,
   pendingBins,
   sealedSpans,
+  shortestBinMs,
+  sourceIdOf,
+  sourceOf,
   storedRetention,
   timesOf,
   viewsOf,
 } from './views/materialized-views.ts';
+export { isStillValid, type PlannedView, planView } from './views/planned-view.ts';
 export { binsToReopen } from './views/reopened-bins.ts';
+export { resolutionsOf } from './views/resolutions.ts';
 export {
   type CreateView,
   type DropView,
   NON_FINITE_COLUMN,
   type RefreshCommitted,
+  type RefreshFailure,
   type RefreshStarted,
   VIEW_MEASURE_NAME,
   type ViewColumn,
 } from './views/view.ts';
 export { binAt, binCount, binsAround, longestBinMs, type ViewBins } from './views/view-bins.ts';
 export { dependencyError } from './views/view-dependencies.ts';
+export { inspectView, viewStatus } from './views/view-status.ts';

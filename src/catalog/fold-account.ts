@@ -2,11 +2,11 @@
 import { assert, assertDefined, assertNever } from '../base/assert.ts';
 import type { DatabaseId, TableId, TileId } from '../base/brand.ts';
 import { PersistentMap } from '../base/collections/persistent-map.ts';
-import { withoutAll } from '../base/numbers/intervals.ts';
 import { emptyTree } from '../tiles/api.ts';
 import { foldBatchLoads } from './accounts/fold-batch-loads.ts';
 import { foldScheduledQueries, scheduledQueryOf } from './accounts/fold-scheduled-queries.ts';
 import { type AccountState, databaseOf, tableOf, withTable } from './catalog-state.ts';
+import { changedSchema } from './kinds/kind-changes.ts';
 import type {
   AccountOperation,
   DatabaseCreated,
@@ -20,10 +20,12 @@ import type {
 import type { DatabaseEntry, TableEntry } from './tables/entries.ts';
 import { TableSchema } from './tables/table-schema.ts';
 import { tagsOf, withTags } from './tables/tags.ts';
-import { withStale } from './views/fold-views.ts';
-import { pendingBins } from './views/materialized-views.ts';
-import { downsampledSchema, storedSchema } from './views/view.ts';
-import { dependenciesOf } from './views/view-dependencies.ts';
+import {
+  updatedView,
+  withDependencies,
+  withViewDefined,
+  withViewUnlinked,
+} from './views/fold-definitions.ts';
 
 export function changedAccount(state: AccountState, operation: AccountOperation): AccountState {
   switch (operation.kind) {
@@ -46,7 +48,7 @@ export function changedAccount(state: AccountState, operation: AccountOperation)
     case 'table-updated':
       return withTable(
         state,
-        updatedTable(extendedView(tableOf(state, operation.id), operation), operation),
+        updatedTable(updatedView(tableOf(state, operation.id), operation), operation),
       );
     case 'table-altered':
       return alterTable(state, operation);
@@ -148,16 +150,10 @@ function createTable(state: AccountState, operation: TableCreated): AccountState
 }
 
 function createView(state: AccountState, operation: ViewCreated): AccountState {
-  const { id, tile, view, comment, materialization } = operation;
+  const { id, tile } = operation;
   const created = createTable(state, { ...operation, kind: 'table-created' });
   const tiles = state.tiles.withTree(id, emptyTree([null], { table: id, first: tile }));
-  const schema = materialization?.isDownsampled ? downsampledSchema() : storedSchema(view);
-  const entry = { ...tableOf(created, id), view, comment, schema };
-  if (materialization === undefined) return withTable({ ...created, tiles }, entry);
-  const source = tableOf(state, materialization.source);
-  const dependents = [...(source.dependents ?? []), id];
-  const linked = withTable({ ...created, tiles }, { ...source, dependents });
-  return withTable(linked, { ...entry, materialization, expired: operation.expired });
+  return withViewDefined({ ...created, tiles }, operation);
 }
 
 function stageTable(state: AccountState, operation: TableStaged): AccountState {
@@ -179,36 +175,11 @@ function stageTable(state: AccountState, operation: TableStaged): AccountState {
   return withTable({ ...state, tiles, next }, table);
 }
 
-function withDependencies({ tables }: AccountState, table: TableEntry): TableEntry {
-  const { materialization: view } = table;
-  const source = view && tables.get(view.source);
-  if (view === undefined || source === undefined) return table;
-  return { ...table, materialization: { ...view, droppedWith: dependenciesOf(view, source) } };
-}
-
-/** A refresh that is under way lacks the new columns, so it loses its claim. */
-function extendedView(table: TableEntry, { extended }: TableUpdated): TableEntry {
-  const { materialization: before } = table;
-  if (extended === undefined || before === undefined) return table;
-  const { view, sourceColumns, stale } = extended;
-  const schema = table.schema.extended({ measures: [], attributes: storedSchema(view).attributes });
-  const unclaimed = { ...before, sourceColumns, refreshing: undefined, isExtended: true } as const;
-  const materialization = withStale(unclaimed, [...stale, ...pendingBins(before)]);
-  return { ...table, view, schema, materialization };
-}
-
 function updatedTable(table: TableEntry, operation: TableUpdated): TableEntry {
-  const { materialization, expired } = table;
-  const { revived } = operation;
   return {
     ...table,
-    ...(revived &&
-      materialization && {
-        materialization: withStale(materialization, revived),
-        expired: expired && withoutAll(expired, revived),
-      }),
     ...(operation.comment !== undefined && { comment: operation.comment || undefined }),
-    ...(operation.traits && { schema: table.schema.withTraits(operation.traits) }),
+    schema: changedSchema(table.schema, operation),
     retention: operation.retention ?? table.retention,
     magneticWrites: operation.magneticWrites ?? table.magneticWrites,
     partitionKey: operation.partitionKey ?? table.partitionKey,
@@ -254,11 +225,7 @@ function deleteTable(state: AccountState, id: TableId): AccountState {
   const unnamed = table.droppedMs === undefined ? withoutTableName(state, table) : state;
   const tables = state.tables.without(id);
   const after = { ...unnamed, tables, tiles: state.tiles.withoutTable(id) };
-  const source = table.materialization && tables.get(table.materialization.source);
-  if (source === undefined) return after;
-  const { dependents = [], ...rest } = source;
-  const others = dependents.filter((view) => view !== id);
-  return withTable(after, others.length === 0 ? rest : { ...rest, dependents: others });
+  return withViewUnlinked(after, table);
 }
 
 /** Removes the table from its database's name index. */

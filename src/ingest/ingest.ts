@@ -255,10 +255,8 @@ export class Ingest {
     return this.#timers.sleep(delayMs);
   }
 
-  isAppendOnly(name: TableName, accountId: string): boolean {
-    return (
-      this.#catalog.forAccount(accountId).findTable(name)?.schema.traits?.isAppendOnly === true
-    );
+  keepsEqualRows(name: TableName, accountId: string): boolean {
+    return this.#catalog.forAccount(accountId).findTable(name)?.schema.kind.keepsEqualRows === true;
   }
 
   async #withBackpressure<T>(accountId: string, write: () => Promise<T>): Promise<T> {

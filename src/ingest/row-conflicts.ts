@@ -22,22 +22,21 @@
 import { hash32 } from '../base/bytes/hash.ts';
 import { larger } from '../base/numbers/arithmetic.ts';
 import { SLOT_DIMENSION } from '../base/rows/names.ts';
-import { LOOKUP_TIME, type TableSchema } from '../catalog/api.ts';
+import { fitToKey, type TableSchema } from '../catalog/api.ts';
 import { hasEarlierAttempts } from '../host/network/sent-again.ts';
 import { packStrings } from './batch/packed-strings.ts';
 import { RecordBatch } from './batch/record-batch.ts';
 import { Series, SeriesForm } from './batch/series.ts';
-import { keyedSeries } from './declared-key.ts';
 import type { RecordOutcome } from './record-outcomes.ts';
 import { MULTI } from './value-type.ts';
 
 type Store = (batch: RecordBatch) => Promise<readonly RecordOutcome[]>;
 
 /** Whether the batch can be stored as it is, which nearly all can. */
-export function isPlainWrite(batch: RecordBatch, { traits }: TableSchema): boolean {
+export function isPlainWrite(batch: RecordBatch, { kind }: TableSchema): boolean {
   if (batch.error !== undefined) return true;
   if (batch.hasKeyless || batch.settings.onConflict !== undefined) return false;
-  return !(traits && (traits.isAppendOnly || traits.hasKey || traits.isLookup || traits.keyTypes));
+  return kind.storesRecordsAsGiven;
 }
 
 /** Returns the number to which the positions of an origin's records are added for their ids. */
@@ -135,19 +134,17 @@ export class ConflictingWrite {
 
   #admitted(firstId: bigint): readonly PendingRow[] {
     const batch = this.#batch;
-    const { isAppendOnly, hasKey, isLookup } = this.#schema.traits ?? {};
+    const { kind } = this.#schema;
     const appendsKeyless =
-      batch.settings.onConflict === undefined ? !hasKey : this.#schema.hasOptionalKey;
+      batch.settings.onConflict === undefined
+        ? kind.appendsRow({ hasDimensions: false })
+        : this.#schema.hasOptionalKey;
     const [{ position }, { places }] = [batch, batch.settings];
     const pending: PendingRow[] = [];
     for (let row = 0; row < batch.records; row++) {
-      const isMulti = batch.shapes[row]!.type === MULTI;
-      const series =
-        isLookup && !isMulti
-          ? 'A lookup table takes only multi-measure records.'
-          : keyedSeries(batch.series[row]!, this.#schema, isMulti && !batch.settings.isInsert);
+      const series = this.#storedSeries(row);
       if (typeof series === 'string') this.#outcomes[row] = { kind: 'rejected', reason: series };
-      else if (isAppendOnly || (appendsKeyless && series.bytes === 0))
+      else if (kind.keepsEqualRows || (appendsKeyless && series.bytes === 0))
         pending.push({
           row,
           series,
@@ -158,22 +155,31 @@ export class ConflictingWrite {
     return pending;
   }
 
+  /** Returns the series under which a record is stored, or the reason why it cannot be. */
+  #storedSeries(row: number): Series | string {
+    const { series, shapes, settings } = this.#batch;
+    const record = { isMulti: shapes[row]!.type === MULTI, mayRename: !settings.isInsert };
+    const fitted = fitToKey(series[row]!, this.#schema, record);
+    if (typeof fitted !== 'object') return fitted ?? series[row]!;
+    return Series.of(fitted.measureName, fitted.names, fitted.values);
+  }
+
   #copy(pending: readonly PendingRow[], attempt: number): RecordBatch {
     const batch = this.#batch;
-    const isLookup = this.#schema.traits?.isLookup;
+    const { hasTime, fixedTime } = this.#schema.kind;
     const copy = RecordBatch.take(batch.database, batch.table);
     const settings = Object.assign(copy.settings, batch.settings);
     settings.expectsConflicts = settings.onConflict !== undefined;
     const { arrivalOffset } = this.#numbering;
     if (arrivalOffset === undefined) settings.source = '';
     // A further attempt gives the table its first slot, and with that an order of arrival.
-    else if (this.#schema.hasArrival || (!isLookup && attempt > 0))
+    else if (this.#schema.hasArrival || (hasTime && attempt > 0))
       settings.arrivalOffset = arrivalOffset;
     for (const { row, series, id } of pending) {
       // All rows of a lookup table without a key conflict, so they skip the shared slots.
-      const level = isLookup && series.bytes === 0 ? attempt + ID_BITS : attempt;
+      const level = !hasTime && series.bytes === 0 ? attempt + ID_BITS : attempt;
       const at = copy.addCopy(batch, row, id === undefined ? series : inSlot(series, id, level));
-      if (isLookup) copy.time.i64[at] = LOOKUP_TIME;
+      if (fixedTime !== undefined) copy.time.i64[at] = fixedTime;
       if (id !== undefined) copy.version.i64[at] = ~id;
       settings.expectsConflicts ||= id !== undefined;
     }

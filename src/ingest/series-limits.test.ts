@@ -1,12 +1,12 @@
 import { expect, test, vi } from 'vitest';
 import { SERIES_READ_BURST_MS } from '../base/limits/write.ts';
-import type { TableSchema } from '../catalog/api.ts';
+import { TableSchema } from '../catalog/api.ts';
 import { Series } from './batch/series.ts';
 import { SeriesLimits } from './series-limits.ts';
 
 const HOUR_MS = 3_600_000;
 const NOW_MS = 1000.5 * HOUR_MS;
-const SCHEMA = { traits: { seriesPerMetric: 1 }, formerNames: new Map() } as unknown as TableSchema;
+const SCHEMA = TableSchema.empty.withTraits({ seriesPerMetric: 1 });
 
 /** The table has the series `stored`, with a row of this age. */
 function newLimits(beforeRead: (clock: { ms: number }) => unknown = () => {}, ageMs = 0) {

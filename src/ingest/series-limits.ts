@@ -73,11 +73,9 @@ export class SeriesLimits {
   }
 
   /** Whether the schema has the limits for which the series have been counted. */
-  fits({ traits }: TableSchema): boolean {
-    const own = this.#schema.traits;
-    return (
-      traits?.seriesPerMetric === own?.seriesPerMetric && traits?.seriesPerJob === own?.seriesPerJob
-    );
+  fits({ kind: { seriesMaxima: other } }: TableSchema): boolean {
+    const own = this.#schema.kind.seriesMaxima;
+    return other?.perMetric === own?.perMetric && other?.perJob === own?.perJob;
   }
 
   /** To be called before the series of a request are checked. */
@@ -160,7 +158,8 @@ export class SeriesLimits {
 
   /** Returns the hash of a series, and the limits that apply to it. */
   #limitsOf(measureName: string, given: StoredSeries['dimensions']) {
-    const { formerNames, traits } = this.#schema;
+    const { formerNames } = this.#schema;
+    const { perMetric, perJob } = this.#schema.kind.seriesMaxima ?? {};
     // A sender may still use the former name of a dimension.
     const dimensions = given
       .filter(({ name }) => name !== SLOT_DIMENSION)
@@ -172,8 +171,8 @@ export class SeriesLimits {
       [measureName, ...dimensions.map(({ name, value }) => `${name}=${value}`).sort()].join('\0'),
     );
     const limits = [
-      { kind: 'metric', name: measureName, max: traits?.seriesPerMetric },
-      { kind: 'job', name: job, max: job === undefined ? undefined : traits?.seriesPerJob },
+      { kind: 'metric', name: measureName, max: perMetric },
+      { kind: 'job', name: job, max: job === undefined ? undefined : perJob },
     ].flatMap(({ kind, name, max }) => {
       const key = `${kind} '${name}'`;
       return max ? { kind, key, max, group: this.#groups.get(key) ?? (new Map() as Group) } : [];

@@ -31,9 +31,7 @@ export class TableLimits {
   of(written: TableEntry, nowMs: number): SeriesLimits | undefined {
     const { catalog, clock, timers, logger, storedSeries } = this.#options;
     const owner = this.#ownerOf(written);
-    const traits = owner?.schema.traits;
-    if (!owner || !storedSeries || !(traits?.seriesPerMetric || traits?.seriesPerJob))
-      return undefined;
+    if (!owner?.schema.kind.seriesMaxima || !storedSeries) return undefined;
     let limits = this.#limits.get(owner.id);
     if (limits === undefined) {
       const { id, database, name: table } = owner;

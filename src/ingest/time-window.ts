@@ -14,7 +14,7 @@
  * already, so INSERT, which Timestream lacks, rejects them.
  */
 
-import { FUTURE_WINDOW_MS, PAST_SLACK_MS } from '../base/limits/write.ts';
+import { PAST_SLACK_MS } from '../base/limits/write.ts';
 import { compareInt64 } from '../base/numbers/int64.ts';
 import type { Rules, TableEntry } from '../catalog/api.ts';
 import { OUTSIDE_ANY_WINDOW, outsideWindow, type Rejection } from './reasons.ts';
@@ -57,9 +57,7 @@ export class TimeWindow {
     this.#hasMagneticWrites = hasMagneticWrites;
     const slackMs = isInsert && hasMagneticWrites ? 0 : PAST_SLACK_MS;
     this.#startMs = memoryStartMs - magneticMs - slackMs;
-    const { futureHours = 0, isLookup } = table.schema.traits ?? {};
-    const aheadMs = Math.max(FUTURE_WINDOW_MS, futureHours * HOUR_MS);
-    this.#endMs = isLookup ? LATEST_MS : Math.min(nowMs + aheadMs, LATEST_MS);
+    this.#endMs = Math.min(nowMs + table.schema.kind.aheadMsMax, LATEST_MS);
     this.#rules = rules;
     this.#start = halvesOf(this.#startMs);
     this.#memoryStart = hasMagneticWrites ? halvesOf(memoryStartMs) : this.#start;

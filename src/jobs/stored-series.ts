@@ -92,9 +92,10 @@ function queryOf(table: TableEntry, { measureNames, dimensionIds }: Selection, s
   const from = `FROM ${qualifiedName(table)}`;
   // A lookup table has one measure name, and SQL shows neither that nor a time. The query selects
   // constants in their place, so all its rows count as recent.
-  if (schema.traits?.isLookup)
+  const { timeColumn } = schema.kind;
+  if (timeColumn === undefined)
     return { names, sql: `SELECT DISTINCT now(), ${listed[0]}${values} ${from}` };
-  const time = quotedName(schema.traits?.timeName ?? 'time');
+  const time = quotedName(timeColumn);
   const where = `WHERE ${inRange(time, [sinceMs, Infinity])} AND measure_name IN (${listed.join(', ')})`;
   return {
     names,

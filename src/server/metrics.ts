@@ -107,7 +107,8 @@ export function tableMetrics(registry: Registry, catalog: Catalog): void {
     collect() {
       this.reset();
       const tables = [...catalog.state.tables.values()].filter(
-        ({ schema, droppedMs }) => schema.traits?.hasKey && schema.measures.size > 1 && !droppedMs,
+        ({ schema, droppedMs }) =>
+          schema.kind.hasPrimaryKey && schema.measures.size > 1 && !droppedMs,
       );
       for (const { database, name, schema } of tables.slice(0, NAMED_TABLES_MAX))
         this.set({ table: `${database}.${name}` }, schema.measures.size);

@@ -81,10 +81,10 @@ function nameOf(
   { holds, nameInFile }: NamedColumn,
   schema: TableEntry['schema'],
 ): string | undefined {
-  const { isLookup, timeName = 'time' } = schema.traits ?? {};
+  const { hasTime, timeColumn } = schema.kind;
   if (holds.kind === 'version' || nameInFile === SLOT_DIMENSION) return undefined;
-  if (holds.kind === 'time') return isLookup ? undefined : timeName;
-  return isLookup && holds.kind === 'measure-name' ? undefined : nameInFile;
+  if (holds.kind === 'time') return timeColumn;
+  return !hasTime && holds.kind === 'measure-name' ? undefined : nameInFile;
 }
 
 /** All timestamp columns of the table. */

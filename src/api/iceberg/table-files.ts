@@ -22,14 +22,7 @@ import { VIEW_SCANS_MAX } from '../../base/limits/views.ts';
 import { sumOf } from '../../base/numbers/arithmetic.ts';
 import { intersectionOf, unionOf } from '../../base/numbers/intervals.ts';
 import { floorMs, type MsRange, msRangeOf } from '../../base/time/ms-ranges.ts';
-import {
-  type Catalog,
-  isDownsampled,
-  isMaterialized,
-  liveBins,
-  missingTable,
-  type TableEntry,
-} from '../../catalog/api.ts';
+import { type Catalog, computedBins, missingTable, type TableEntry } from '../../catalog/api.ts';
 import { type Clock, nowNanos } from '../../host/clock.ts';
 import { type Disk, writeWhole } from '../../host/files/disk.ts';
 import { randomId } from '../../host/random-id.ts';
@@ -295,8 +288,7 @@ export class TableFiles {
       const state = [...states, ...keys, ...snapshot.uncommittedIds(read)].join(' ');
       return { tile, state, hot, held };
     });
-    const bins =
-      isMaterialized(table) && !isDownsampled(table) ? liveBins(catalog.state, table) : [];
+    const bins = computedBins(catalog.state, table);
     const untilMs = this.#period === WHOLE_TABLE ? Infinity : floorMs(this.#period.untilTime);
     const live = unionOf(intersectionOf(bins, [[floorMs(oldest), untilMs]]), VIEW_SCANS_MAX);
     return { snapshot, table, atMs: clock.nowMs(), oldest, tiles, live };

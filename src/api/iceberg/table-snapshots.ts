@@ -17,7 +17,7 @@ import {
   SNAPSHOT_TTL_MS,
   SNAPSHOT_WAIT_MS_MAX,
 } from '../../base/limits/requests.ts';
-import type { TableEntry } from '../../catalog/api.ts';
+import { sourceIdOf, type TableEntry } from '../../catalog/api.ts';
 import type { Clock } from '../../host/clock.ts';
 import { type Timers, within } from '../../host/timers.ts';
 import { fieldsOf, type IcebergSchema, nextSchema } from './iceberg-schema.ts';
@@ -75,7 +75,7 @@ export class TableSnapshots {
 
   /** Whether the table is the other one, or a materialized view that reads it, directly or not. */
   #reads(table: TableId, other: TableId): boolean {
-    const source = this.#options.catalog.tableById(table)?.materialization?.source;
+    const source = sourceIdOf(this.#options.catalog.tableById(table));
     return table === other || (source !== undefined && this.#reads(source, other));
   }
 

@@ -9,7 +9,7 @@ import { PROMQL_QUEUE_MS_DEFAULT, PROMQL_VIEW_VALUES_MAX } from '../../base/limi
 import { NAME_LABEL } from '../../base/rows/metric-names.ts';
 import { quotedName, quotedText } from '../../base/text/sql-quotes.ts';
 import { EARLIEST_MS } from '../../base/time/ms-ranges.ts';
-import { isDownsampled, shownColumns, type TableEntry } from '../../catalog/api.ts';
+import { canHoldSamples, isDownsampled, shownColumns, type TableEntry } from '../../catalog/api.ts';
 import { pagesOf } from '../../jobs/api.ts';
 import {
   acceptedValues,
@@ -46,7 +46,7 @@ export async function withViewSeries(
   for (const selection of request.selections) {
     const { table } = tableOfSelector(selection.matchers, request.table);
     const entry = reader.catalog.findTable(table);
-    if (request.output.kind === 'remote-read' || !(entry?.view || entry?.schema.traits?.isLookup)) {
+    if (request.output.kind === 'remote-read' || !entry || canHoldSamples(entry)) {
       selections.push(selection);
       continue;
     }

@@ -16,7 +16,7 @@ export function namesTimeOfRow(name: string): boolean {
 
 /** What the traits of a table say about its time column. */
 interface TimeTraits {
-  readonly timeName?: string;
+  readonly timeName?: string | undefined;
   readonly hasKey?: boolean;
 }
 

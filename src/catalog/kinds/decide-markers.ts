@@ -10,6 +10,7 @@ import {
   decideUpdateTable,
 } from '../tables/decide-table.ts';
 import type { TableEntry } from '../tables/entries.ts';
+import { isDownsampled, sourceOf } from '../views/materialized-views.ts';
 import { markerSettings } from './marker-tables.ts';
 
 interface Change {
@@ -66,8 +67,7 @@ function following(change: Change): Decision {
 
 function newSettings(changed: TableEntry | undefined, { after, atMs }: Change): Decision {
   const state = after();
-  const view = changed?.materialization;
-  const owner = view?.isDownsampled ? state.tables.get(view.source) : changed;
+  const owner = changed && isDownsampled(changed) ? sourceOf(state, changed) : changed;
   if (owner === undefined || findTable(state, nameOf(owner))?.id !== owner.id) return undefined;
   return decideUpdateTable(state, { ...markerName(owner), ...markerSettings(state, owner) }, atMs);
 }

@@ -1,7 +1,8 @@
 /**
  * The ways in which a table can differ from one of Timestream. Storage knows none of them: they
  * decide how rows are admitted, and how stored columns are shown
- * (docs/decisions/0045-table-traits.md).
+ * (docs/decisions/0045-table-traits.md). This is how a kind is declared and stored. What follows
+ * from it is in table-kind.ts.
  */
 
 import { FUTURE_DAYS_MAX } from '../../base/limits/write.ts';
@@ -9,7 +10,7 @@ import { FUTURE_DAYS_MAX } from '../../base/limits/write.ts';
 export interface TableTraits {
   /** Rows with the same dimensions, measure name and time are all kept. */
   readonly isAppendOnly?: boolean;
-  /** All rows have LOOKUP_TIME and one measure name, and queries see neither. */
+  /** All rows have one time and one measure name, and queries see neither. */
   readonly isLookup?: boolean;
   /** Every row has exactly the table's dimensions, because they were declared as its key. */
   readonly hasKey?: boolean;
@@ -27,25 +28,13 @@ export interface TableTraits {
 const KEY_TYPES = ['bigint', 'boolean', 'timestamp'] as const;
 export type KeyType = (typeof KEY_TYPES)[number];
 
-/** The first instant of 2200. With the default retention, it expires after all timestamps end. */
-export const LOOKUP_TIME = 7_258_118_400_000_000_000n;
-
-/** The measure name of rows that have none, in a table that has none yet. */
-export const DEFAULT_MEASURE_NAME = 'metrics';
-
-/** Leaves out the traits that have their default, and returns undefined if all do. */
-export function significantTraits(traits: TableTraits): TableTraits | undefined {
-  const set = Object.entries(traits).filter(([, value]) => value && value.length !== 0);
-  return set.length === 0 ? undefined : Object.fromEntries(set);
-}
-
 export function keyTypeOf(traits: TableTraits | undefined, id: number): KeyType | undefined {
   return traits?.keyTypes?.find(([each]) => each === id)?.[1];
 }
 
-/** Validates what a client has sent. */
-export function areTraits(value: unknown): value is TableTraits {
-  const { timeName = '', keyTypes = [], futureHours = 0, ...others } = Object(value);
+/** Validates the traits in a schema that a client has sent. */
+export function hasValidTraits({ traits }: { readonly traits?: unknown }): boolean {
+  const { timeName = '', keyTypes = [], futureHours = 0, ...others } = Object(traits);
   const { seriesPerMetric = 0, seriesPerJob = 0, ...flags } = others;
   return (
     [seriesPerMetric, seriesPerJob].every((limit) => Number.isInteger(limit) && limit >= 0) &&

@@ -91,15 +91,17 @@ function checkedColumnName(
   const column = columnNamed(table, written);
   if (column instanceof ServiceError) return column;
   const { name, kind } = column;
-  if (kind === 'time' && schema.traits?.timeName)
-    return validation(withListAdvice('The time column cannot be renamed', schema.traits));
+  if (kind === 'time' && schema.kind.renamedTime)
+    return validation(
+      withListAdvice('The time column cannot be renamed', { timeName: schema.kind.doubtfulTime }),
+    );
   if (kind !== 'dimension' && kind !== 'multi') {
     return validation(`Column '${name}' has the same name in all tables, and cannot be renamed`);
   }
   if (to === name) return undefined;
   const error = (kind === 'dimension' ? dimensionNameError : attributeNameError)(to, 'store');
   if (error !== undefined) return validation(error);
-  if (schema.column(to) !== undefined || to === schema.traits?.timeName) {
+  if (schema.column(to) !== undefined || to === schema.kind.renamedTime) {
     const advice =
       kind === 'multi'
         ? `: to merge them, copy '${name}' into it with UPDATE, then drop '${name}'`
@@ -128,7 +130,7 @@ function checkedDrop(table: TableEntry, written: string): TableChange | ServiceE
       ? `Column '${name}' is shared by many measure names. DELETE can remove their rows instead`
       : withListAdvice(
           `DROP COLUMN can drop measures only, and '${name}' is part of the key of each row`,
-          table.schema.traits,
+          { timeName: table.schema.kind.doubtfulTime },
         ),
   );
 }

@@ -10,7 +10,7 @@ import type { AccountState } from '../catalog-state.ts';
 import type { Decision } from '../decision.ts';
 import { missingDatabase } from '../missing.ts';
 import type { DatabaseGiven } from '../operations.ts';
-import { isMaterialized } from '../views/materialized-views.ts';
+import { crossingViewError } from '../views/view-dependencies.ts';
 import type { Retention } from './entries.ts';
 import { checkTags } from './tags.ts';
 
@@ -91,19 +91,4 @@ export function decideGiveDatabase(
   const given = { id, from: source.account, to: target.account };
   const error = conflictOrQuotaError(target, name) ?? crossingViewError(source, name);
   return error ?? { kind: 'database-given', ...given };
-}
-
-/** A materialized view and its source must belong to the same account. */
-function crossingViewError({ tables, account }: AccountState, database: string) {
-  const crossing = [...tables.values()].filter((view) => {
-    if (!isMaterialized(view) || view.account !== account || view.droppedMs !== undefined)
-      return false;
-    const source = tables.get(view.materialization.source);
-    return source !== undefined && (source.database === database) !== (view.database === database);
-  });
-  if (crossing.length === 0) return undefined;
-  const names = crossing.map((view) => `${view.database}.${view.name}`).join(', ');
-  return validation(
-    `These materialized views connect ${database} with another database: ${names}.`,
-  );
 }

@@ -17,7 +17,7 @@ import type { StageTable } from '../catalog.ts';
 import type { AccountState } from '../catalog-state.ts';
 import type { Decision } from '../decision.ts';
 import { changedAccount } from '../fold-account.ts';
-import { areTraits } from '../kinds/table-traits.ts';
+import { hasValidTraits } from '../kinds/table-traits.ts';
 import { missingDatabase } from '../missing.ts';
 import type { TableDefinition, TableStaged } from '../operations.ts';
 import { utf8Length } from './column-names.ts';
@@ -113,7 +113,7 @@ function isDefinition(value: unknown): value is TableDefinition {
     isUnique([...dimensions, ...attributes.map(([name]: readonly string[]) => name)]) &&
     pairsOf(isString, isString)(comments) &&
     listOf(isString)(rest.declared ?? []) &&
-    areTraits(rest.traits) &&
+    hasValidTraits(rest) &&
     pairsOf(indexInto(attributes), indexInto(attributes))(rest.positions ?? []) &&
     pairsOf(indexInto(dimensions), isString)(seriesKeys) &&
     pairsOf(isString, indexInto(dimensions))(formerDimensions) &&

@@ -6,20 +6,17 @@ import {
   MEMORY_RETENTION_HOURS_DEFAULT,
   TABLES_MAX,
 } from '../../base/limits/catalog.ts';
-import { withoutAll } from '../../base/numbers/intervals.ts';
 import { ownerOf } from '../../base/rows/metric-names.ts';
-import type { MsRange } from '../../base/time/ms-ranges.ts';
 import type { CreateTable, PartitionKeyRequest, TableName, UpdateTable } from '../catalog.ts';
 import { type AccountState, findTable } from '../catalog-state.ts';
 import type { Decision } from '../decision.ts';
+import { decideKindChange } from '../kinds/kind-changes.ts';
 import { checkedPart } from '../kinds/marker-tables.ts';
 import { missingDatabase, missingTable } from '../missing.ts';
-import { finalBins } from '../views/materialized-views.ts';
-import { binsAround } from '../views/view-bins.ts';
-import { dependencyError, restoredViewError } from '../views/view-dependencies.ts';
+import { isPlainView, retentionChange } from '../views/materialized-views.ts';
+import { dependencyError, lostSourceError } from '../views/view-dependencies.ts';
 import { checkName } from './decide-database.ts';
 import type { DatabaseEntry, PartitionKey, Retention, TableEntry } from './entries.ts';
-import { retentionHorizonMs } from './retention.ts';
 import { checkTags } from './tags.ts';
 
 export const DEFAULT_RETENTION: Retention = {
@@ -77,51 +74,24 @@ export function decideUpdateTable(
   request: UpdateTable,
   atMs: number,
 ): Decision {
-  const { retention, magneticWrites, traits } = request;
+  const { retention, magneticWrites } = request;
   const table = requireTable(state, request);
   if (table instanceof ServiceError) return table;
-  const refusal = updateRefusal(table, request);
-  if (refusal !== undefined) return validation(refusal);
+  if (isPlainView(table)) return validation('A plain view has no rows, and so no settings.');
+  const kindChange = decideKindChange(table, request);
+  if (kindChange instanceof ServiceError) return kindChange;
   const partitionKey =
     request.partitionKey && changedPartitionKey(table.partitionKey, request.partitionKey);
   if (partitionKey instanceof ServiceError) return partitionKey;
-  if (!retention && !magneticWrites && !partitionKey && !traits) return undefined;
+  if (!retention && !magneticWrites && !partitionKey && !kindChange) return undefined;
   return {
     kind: 'table-updated',
     id: table.id,
     ...(retention && retentionChange(table, retention, atMs)),
     ...(magneticWrites && { magneticWrites }),
     ...(partitionKey && { partitionKey }),
-    ...(traits && { traits }),
+    ...kindChange,
     atMs,
-  };
-}
-
-function updateRefusal(table: TableEntry, { retention, traits }: UpdateTable): string | undefined {
-  const { isLookup, isAppendOnly, hasKey } = table.schema.traits ?? {};
-  if (isPlainView(table)) return 'A plain view has no rows, and so no settings.';
-  if (table.view && traits) return 'Rows are not written to a view.';
-  const isShorter = retention && retention.magneticDays < table.retention.magneticDays;
-  if (isLookup && (isShorter || traits?.futureHours))
-    return 'The rows of a lookup table have no time, and never expire.';
-  if (hasKey && traits?.isAppendOnly) return 'A table with a primary key cannot be append-only.';
-  if (isAppendOnly && traits?.isAppendOnly === false)
-    return 'A table stays append-only, because its rows may share keys. Copy them to a new table.';
-  return undefined;
-}
-
-/** With a longer retention, a materialized view gets back the bins whose source rows remain. */
-export function retentionChange(
-  { materialization, expired = [] }: TableEntry,
-  retention: Retention,
-  atMs: number,
-) {
-  if (materialization === undefined) return { retention };
-  const bins = (range: MsRange) => binsAround(range, materialization);
-  const hidden = bins([-Infinity, retentionHorizonMs(retention, atMs)]);
-  return {
-    retention,
-    revived: withoutAll(expired.map(bins), [hidden, ...finalBins(materialization)]),
   };
 }
 
@@ -164,17 +134,6 @@ export function decideUndeleteTable(state: AccountState, name: TableName): Decis
   return validation(`There is no deleted table ${name.database}.${name.table} to bring back.`);
 }
 
-/** A view whose source is gone for good can be restored, and then has only its stored bins. */
-function lostSourceError(state: AccountState, { materialization }: TableEntry) {
-  const source = materialization && state.tables.get(materialization.source);
-  if (materialization === undefined || source === undefined) return undefined;
-  if (source.account !== state.account) {
-    return validation("The view's source now belongs to another account.");
-  }
-  if (source.droppedMs === undefined) return restoredViewError(materialization, source);
-  return validation(`Restore the view's source ${source.database}.${source.name} first.`);
-}
-
 /** Permanently removes a soft-deleted table. */
 export function decideForgetTable(state: AccountState, id: TableId): Decision {
   const isDropped = state.tables.get(id)?.droppedMs !== undefined;
@@ -196,10 +155,6 @@ export function requireTable(state: AccountState, name: TableName): TableEntry |
   return state.databases.has(name.database)
     ? missingTable(name.table)
     : missingDatabase(name.database);
-}
-
-function isPlainView({ view, materialization }: TableEntry): boolean {
-  return view !== undefined && materialization === undefined;
 }
 
 function newPartitionKey(key: PartitionKeyRequest = { kind: 'measure' }): PartitionKey {

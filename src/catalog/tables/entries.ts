@@ -69,7 +69,7 @@ export type PartitionKey =
 
 export interface TableEntry {
   readonly id: TableId;
-  /** The owning account's key in CatalogState (catalog-state.ts). */
+  /** The owning account's key in CatalogState (catalog/catalog-state.ts). */
   readonly account: AccountKey;
   readonly name: string;
   readonly database: string;

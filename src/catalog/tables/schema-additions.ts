@@ -119,7 +119,7 @@ export function checkAdditions(
   for (const name of dimensions) {
     if (schema.attributeIndex(name) !== undefined) return { kind: 'name-conflict', name };
   }
-  const { timeName = '' } = schema.traits ?? {};
+  const timeName = schema.kind.renamedTime;
   if (timeName && (dimensions.has(timeName) || attributes.has(timeName)))
     return { kind: 'time-name', name: timeName };
   return checkCounts(schema, {

@@ -77,7 +77,7 @@ export class SchemaBuilder {
     const { dimensionsMax } = this;
     return {
       ...(dimensionsMax !== undefined && { dimensionsMax }),
-      ...(this.#schema.traits?.hasKey && { hasOneMeasureName: true }),
+      ...(this.#schema.kind.hasPrimaryKey && { hasOneMeasureName: true }),
     };
   }
 }

@@ -2,7 +2,7 @@
 
 import { SLOT_DIMENSION } from '../../base/rows/names.ts';
 import type { StoredType } from '../../base/types.ts';
-import { keyTypeOf, type TableTraits } from '../kinds/table-traits.ts';
+import type { TableKind } from '../kinds/table-kind.ts';
 
 /** Types of single-measure records. Their indexes are the column ids. */
 export const SCALAR_TYPES = ['double', 'bigint', 'varchar', 'boolean'] as const;
@@ -102,20 +102,20 @@ export interface ShownColumn {
 interface StoredColumns {
   readonly columns: readonly SchemaColumn[];
   readonly declaredColumns: readonly SchemaColumn[] | undefined;
-  readonly traits: TableTraits | undefined;
+  readonly kind: TableKind;
 }
 
 /** Returns what users see of `columns`, by default in the order of DESCRIBE and `SELECT *`. */
 export function shownColumns(
   schema: StoredColumns,
-  columns = (schema.traits?.isLookup && schema.declaredColumns) || schema.columns,
+  columns = (!schema.kind.hasTime && schema.declaredColumns) || schema.columns,
 ): readonly ShownColumn[] {
-  const { traits } = schema;
+  const { hasTime, renamedTime } = schema.kind;
   return columns.flatMap((stored): ShownColumn | [] => {
     const { kind, name, comment } = stored;
-    const isConstant = traits?.isLookup && (kind === 'time' || kind === 'measure_name');
+    const isConstant = !hasTime && (kind === 'time' || kind === 'measure_name');
     if (isConstant || name === SLOT_DIMENSION) return [];
-    const type = (kind === 'dimension' && keyTypeOf(traits, stored.dimensionId)) || stored.type;
-    return { kind, name: (kind === 'time' && traits?.timeName) || name, type, comment, stored };
+    const type = kind === 'dimension' ? schema.kind.dimensionType(stored.dimensionId) : stored.type;
+    return { kind, name: (kind === 'time' && renamedTime) || name, type, comment, stored };
   });
 }

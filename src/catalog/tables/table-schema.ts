@@ -22,7 +22,8 @@ import { assertDefined } from '../../base/assert.ts';
 import { PersistentMap } from '../../base/collections/persistent-map.ts';
 import { SLOT_DIMENSION } from '../../base/rows/names.ts';
 import type { MeasureType, StoredType } from '../../base/types.ts';
-import { significantTraits, type TableTraits } from '../kinds/table-traits.ts';
+import { TableKind } from '../kinds/table-kind.ts';
+import type { TableTraits } from '../kinds/table-traits.ts';
 import {
   ATTRIBUTE_COLUMN_FIRST,
   type Attribute,
@@ -77,7 +78,7 @@ interface SchemaFields {
   readonly comments: ReadonlyMap<string, string>;
   readonly declared?: SchemaJson['declared'];
   readonly positions?: SchemaJson['positions'];
-  readonly traits?: TableTraits | undefined;
+  readonly kind: TableKind;
 }
 
 /** A schema as stored in snapshots. A measure is [name, type, dimension ids]. */
@@ -108,7 +109,7 @@ export class TableSchema {
   readonly attributes: readonly Attribute[];
   /** The types for which the table has a measure_value::type column. */
   readonly scalarTypes: ReadonlySet<ScalarType>;
-  /** Undefined for a table as Timestream has them. */
+  readonly kind: TableKind;
   readonly traits: TableTraits | undefined;
   readonly #fields: SchemaFields;
   #columns: readonly SchemaColumn[] | undefined;
@@ -121,7 +122,8 @@ export class TableSchema {
     this.measures = fields.measures;
     this.attributes = fields.attributes;
     this.scalarTypes = fields.scalarTypes;
-    this.traits = fields.traits;
+    this.kind = fields.kind;
+    this.traits = fields.kind.toJson().traits;
   }
 
   static readonly empty = new TableSchema({
@@ -133,6 +135,7 @@ export class TableSchema {
     attributeIndexes: new Map(),
     scalarTypes: new Set(),
     comments: new Map(),
+    kind: TableKind.plain,
   });
 
   /**
@@ -140,7 +143,7 @@ export class TableSchema {
    * unless the table has a primary key, or has no dimensions and is thus keyed by its time alone.
    */
   get hasOptionalKey(): boolean {
-    return !this.traits?.hasKey && this.dimensions.some((name) => name !== SLOT_DIMENSION);
+    return !this.kind.hasPrimaryKey && this.dimensions.some((name) => name !== SLOT_DIMENSION);
   }
 
   /**
@@ -148,8 +151,8 @@ export class TableSchema {
    * pays for that only once two rows without a key have shared a time.
    */
   get hasArrival(): boolean {
-    const { isLookup, isAppendOnly = false } = this.traits ?? {};
-    return !isLookup && (isAppendOnly || this.dimensionId(SLOT_DIMENSION) !== undefined);
+    const { hasTime, keepsEqualRows } = this.kind;
+    return hasTime && (keepsEqualRows || this.dimensionId(SLOT_DIMENSION) !== undefined);
   }
 
   /** Resolves a current or former dimension name. */
@@ -238,8 +241,11 @@ export class TableSchema {
 
   /** Returns the schema with these traits changed. */
   withTraits(changed: TableTraits): TableSchema {
-    const traits = significantTraits({ ...this.traits, ...changed });
-    return new TableSchema({ ...this.#fields, traits });
+    return this.withKind(this.kind.with(changed));
+  }
+
+  withKind(kind: TableKind): TableSchema {
+    return new TableSchema({ ...this.#fields, kind });
   }
 
   /** Returns the schema with a column's comment set, or removed if the string is empty. */
@@ -348,7 +354,7 @@ export class TableSchema {
   }
 
   toJson(): SchemaJson {
-    const { declared, positions, traits } = this.#fields;
+    const { declared, positions } = this.#fields;
     const used = new Set([...this.measures.values()].map(({ type }) => type));
     const unused = SCALAR_TYPES.filter((type) => this.scalarTypes.has(type) && !used.has(type));
     return {
@@ -366,7 +372,7 @@ export class TableSchema {
       ...(unused.length > 0 && { unusedScalarTypes: unused }),
       ...(declared && { declared }),
       ...(positions && { positions }),
-      ...(traits && { traits }),
+      ...this.kind.toJson(),
     };
   }
 
@@ -388,7 +394,7 @@ export class TableSchema {
       comments: new Map(json.comments),
       declared: json.declared,
       positions: json.positions,
-      traits: json.traits,
+      kind: TableKind.fromJson(json),
       seriesKeys: new Map(json.seriesKeys),
       dimensionIds: new Map([...dimensionIds, ...(json.formerDimensions ?? [])]),
       attributeIndexes: new Map([...attributeIndexes, ...(json.formerAttributes ?? [])]),

@@ -1,5 +1,6 @@
 /**
- * Validates statements that create or drop a view and builds their records; see decide-database.ts.
+ * Validates statements that create or drop a view and builds their records; see
+ * catalog/tables/decide-database.ts.
  */
 
 import { assert } from '../../base/assert.ts';
@@ -19,13 +20,13 @@ import { EARLIEST_MS, type MsRange } from '../../base/time/ms-ranges.ts';
 import type { TableName } from '../catalog.ts';
 import { type AccountState, findTable } from '../catalog-state.ts';
 import type { Decision } from '../decision.ts';
+import { canHoldSamples } from '../kinds/sample-tables.ts';
 import { attributeNameError, dimensionNameError } from '../tables/column-names.ts';
 import {
   DEFAULT_RETENTION,
   decideCreateTable,
   decideDeleteTable,
   requireTable,
-  retentionChange,
 } from '../tables/decide-table.ts';
 import type { Retention, TableEntry } from '../tables/entries.ts';
 import { retentionHorizonMs } from '../tables/retention.ts';
@@ -34,6 +35,7 @@ import {
   finalBins,
   finalityOf,
   isMaterialized,
+  retentionChange,
   sealedSpans,
   viewsOf,
 } from './materialized-views.ts';
@@ -207,7 +209,7 @@ function expiredTimesOf(
 }
 
 function downsamplingError(state: AccountState, source: TableEntry, binMs: number) {
-  if (source.view || source.schema.traits?.isLookup || isMarkerTable(source.name))
+  if (!canHoldSamples(source) || isMarkerTable(source.name))
     return validation(`DOWNSAMPLE needs a table with samples, which ${nameOf(source)} is not.`);
   const other = allViewsOf(state, source).find(
     ({ materialization: view }) =>

@@ -35,8 +35,39 @@ export function isMaterialized(table: TableEntry | undefined): table is Material
   return table?.materialization !== undefined;
 }
 
+export function isPlainView({ view, materialization }: TableEntry): boolean {
+  return view !== undefined && materialization === undefined;
+}
+
 export function isDownsampled({ materialization }: TableEntry): boolean {
   return materialization?.isDownsampled === true;
+}
+
+/** Returns the id of the table that a materialized view reads, and undefined for any other table. */
+export function sourceIdOf(table: TableEntry | undefined): TableEntry['id'] | undefined {
+  return table?.materialization?.source;
+}
+
+/** Returns undefined unless this is a materialized view whose source still exists. */
+export function sourceOf(
+  { tables }: Pick<State, 'tables'>,
+  { materialization }: TableEntry,
+): TableEntry | undefined {
+  return materialization && tables.get(materialization.source);
+}
+
+/** Whether any materialized view reads the table, including soft-deleted ones. */
+export function feedsViews(table: TableEntry | undefined): boolean {
+  return table?.dependents !== undefined;
+}
+
+export function binsOf({ materialization }: MaterializedView): ViewBins {
+  return materialization;
+}
+
+/** Returns a width that every bin of the view has at least, also where months and days differ. */
+export function shortestBinMs({ materialization: { binMs, calendar } }: MaterializedView): number {
+  return calendar === undefined ? binMs : Math.floor(binMs / 2);
 }
 
 /** Returns the materialized views of a table, including soft-deleted ones. */
@@ -130,6 +161,14 @@ export function liveBins(
 }
 
 /**
+ * Returns the bins in which a reader of the table's stored rows has to run the view's query
+ * instead. A table has none, and neither has a downsampled view, which shows only what it stores.
+ */
+export function computedBins(state: State, table: TableEntry): readonly MsRange[] {
+  return isMaterialized(table) && !isDownsampled(table) ? liveBins(state, table) : [];
+}
+
+/**
  * Returns the final bins of a downsampled view for which its source may have received samples.
  * These bins cannot be computed again, so the source keeps such samples for the view's retention.
  */
@@ -183,6 +222,21 @@ export function storedRetention(state: Pick<State, 'tables'>, table: TableEntry)
   if (bins.length === 0) return retention;
   const days = Math.ceil((Math.max(...bins) + PAST_SLACK_MS) / DAY_MS);
   return { ...retention, magneticDays: retention.magneticDays + days };
+}
+
+/** With a longer retention, a materialized view gets back the bins whose source rows remain. */
+export function retentionChange(
+  { materialization, expired = [] }: TableEntry,
+  retention: Retention,
+  atMs: number,
+) {
+  if (materialization === undefined) return { retention };
+  const bins = (range: MsRange) => binsAround(range, materialization);
+  const hidden = bins([-Infinity, retentionHorizonMs(retention, atMs)]);
+  return {
+    retention,
+    revived: withoutAll(expired.map(bins), [hidden, ...finalBins(materialization)]),
+  };
 }
 
 /**

@@ -6,9 +6,9 @@
  * its dependencies instead, and can be restored only if they still hold.
  */
 import { type ServiceError, validation } from '../../base/errors.ts';
-import type { CatalogState } from '../catalog-state.ts';
+import type { AccountState, CatalogState } from '../catalog-state.ts';
 import type { TableEntry } from '../tables/entries.ts';
-import { viewsOf } from './materialized-views.ts';
+import { isMaterialized, viewsOf } from './materialized-views.ts';
 import type { Materialization } from './view.ts';
 
 type Dependencies = NonNullable<Materialization['droppedWith']>;
@@ -60,15 +60,38 @@ export function dependencyError(
   return validation(`${refused}, because materialized views depend on it: ${names}.`);
 }
 
+/** A view whose source is gone for good can be restored, and then has only its stored bins. */
+export function lostSourceError(state: AccountState, { materialization }: TableEntry) {
+  const source = materialization && state.tables.get(materialization.source);
+  if (materialization === undefined || source === undefined) return undefined;
+  if (source.account !== state.account) {
+    return validation("The view's source now belongs to another account.");
+  }
+  if (source.droppedMs === undefined) return restoredViewError(materialization, source);
+  return validation(`Restore the view's source ${source.database}.${source.name} first.`);
+}
+
 /** Returns an error if the source has changed in such a way since the view was dropped. */
-export function restoredViewError(
-  view: Materialization,
-  source: TableEntry,
-): ServiceError | undefined {
+function restoredViewError(view: Materialization, source: TableEntry): ServiceError | undefined {
   const what = brokenDependency(view, view.droppedWith ?? [], source);
   if (what === undefined) return undefined;
   return validation(
     `The view cannot be restored, because ${what} of its source ${source.database}.${source.name} ` +
       'has changed. If it was renamed, rename it back. Otherwise create the view again.',
+  );
+}
+
+/** A materialized view and its source must belong to the same account. */
+export function crossingViewError({ tables, account }: AccountState, database: string) {
+  const crossing = [...tables.values()].filter((view) => {
+    if (!isMaterialized(view) || view.account !== account || view.droppedMs !== undefined)
+      return false;
+    const source = tables.get(view.materialization.source);
+    return source !== undefined && (source.database === database) !== (view.database === database);
+  });
+  if (crossing.length === 0) return undefined;
+  const names = crossing.map((view) => `${view.database}.${view.name}`).join(', ');
+  return validation(
+    `These materialized views connect ${database} with another database: ${names}.`,
   );
 }

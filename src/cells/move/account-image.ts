@@ -9,6 +9,7 @@ import {
   accountToJson,
   type CatalogState,
   EMPTY_ACCOUNT,
+  movedViewLinks,
   tablesOfAccount,
   tableToJson,
 } from '../../catalog/api.ts';
@@ -118,13 +119,10 @@ export function renumbered(
 ): AccountImage {
   const present = new Set(definition.tables.map(({ id }) => id));
   const idOf = (id: TableId) => (present.has(id) ? ids.get(id)! : NO_TABLE);
-  const tables = definition.tables.map(({ materialization, dependents, ...table }) => ({
+  const tables = definition.tables.map((table) => ({
     ...table,
     id: idOf(table.id),
-    ...(materialization && {
-      materialization: { ...materialization, source: idOf(materialization.source) },
-    }),
-    ...(dependents && { dependents: dependents.map(idOf).filter((id) => id !== NO_TABLE) }),
+    ...movedViewLinks(table, present, idOf),
   }));
   const moved = (json: TileObjectJson): TileObjectJson => {
     const key = movedKey(json[1], ids);

@@ -4,11 +4,11 @@
  * plain view has no rows, and is left out.
  */
 import {
+  asOrdinaryTable,
   type CatalogState,
   isMaterialized,
   kindOfTable,
   liveBins,
-  NON_FINITE_COLUMN,
   type TableEntry,
 } from '../../catalog/api.ts';
 import { isoTime } from '../../server/backup/open-backup.ts';
@@ -29,20 +29,9 @@ export function withViewsAsTables(
   const notes = selected
     .filter(({ view }) => view !== undefined)
     .map((view) => noteOn(state, view));
-  const tables = selected.filter((table) => kindOfTable(table) !== 'view').map(asTable);
+  const tables = selected.filter((table) => kindOfTable(table) !== 'view').map(asOrdinaryTable);
   if (tables.length === 0) throw new CommandError(EXIT.failed, notes.join('\n'));
   return { tables, notes };
-}
-
-/** The name of NON_FINITE_COLUMN is reserved, so an ordinary table must not have it. */
-function asTable({ view, materialization, dependents: _, ...table }: TableEntry): TableEntry {
-  const { schema } = table;
-  if (view === undefined || schema.column(NON_FINITE_COLUMN) === undefined) return table;
-  if (!materialization?.hasNonFinite)
-    return { ...table, schema: schema.dropped(NON_FINITE_COLUMN) };
-  let name = 'non_finite';
-  while (schema.columns.some((column) => column.name.toLowerCase() === name)) name += '_';
-  return { ...table, schema: schema.renamed(NON_FINITE_COLUMN, name) };
 }
 
 function noteOn(state: CatalogState, table: TableEntry): string {

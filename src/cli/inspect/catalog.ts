@@ -7,9 +7,9 @@ import { isDeepStrictEqual } from 'node:util';
 import {
   type CatalogState,
   type DatabaseEntry,
+  inspectView,
   kindOfTable,
   type PartitionKey,
-  pendingBins,
   type TableEntry,
   type Tags,
 } from '../../catalog/api.ts';
@@ -125,17 +125,15 @@ function tableItem(table: TableEntry, tiles: readonly Tile[]): Item {
     ),
   }));
   const { memoryHours, magneticDays } = retention;
-  const { view, materialization } = table;
-  const stale = (materialization ? pendingBins(materialization) : []).map((range) =>
-    range.map((ms) => new Date(ms).toISOString()),
-  );
+  const { staleBins, json: viewJson } = inspectView(table);
+  const stale = staleBins.map((range) => range.map((ms) => new Date(ms).toISOString()));
   return {
     text: [
       `  ${kindOfTable(table)} ${database}.${name}`,
       ...details([
         ['  id', String(id)],
         ['  created', times.created],
-        ['  query', printable(view?.sql ?? '')],
+        ['  query', printable(table.view?.sql ?? '')],
         ['  stale bins', list(stale.map((range) => range.join(' to ')))],
         ['  retention', `memory ${memoryHours} h, magnetic ${magneticDays} d`],
         ['  magnetic writes', magneticWrites.enabled ? 'on' : 'off'],
@@ -161,8 +159,7 @@ function tableItem(table: TableEntry, tiles: readonly Tile[]): Item {
       measures,
       attributes: schema.attributes,
       tiles: tiles.map(tileJson),
-      ...(view && { view }),
-      ...(materialization && { materialization }),
+      ...viewJson,
     },
   };
 }

@@ -11,8 +11,8 @@ import { quotedName } from '../../base/text/sql-quotes.ts';
 import {
   DEFAULT_MEASURE_NAME,
   type TableEntry,
+  type TableKind,
   TableSchema,
-  type TableTraits,
 } from '../../catalog/api.ts';
 import type { TableName } from '../demo/write.ts';
 import type { ComparedRow } from './seen-rows.ts';
@@ -23,14 +23,14 @@ export interface DryRunTarget extends TableName {
   readonly settings: Pick<Table, 'RetentionProperties' | 'MagneticStoreWriteProperties' | 'Schema'>;
   /** Undefined if the table does not exist, or cannot be read. */
   readonly shape: TableShape | undefined;
-  readonly traits: TableTraits;
+  readonly kind: TableKind;
   readonly client: TimestreamQueryClient;
   /** The version of the rows. Above 1, they are taken to replace stored ones. */
   readonly version: number;
   readonly nowMs: number;
 }
 
-export function entryOf({ database, table, settings, shape, traits }: DryRunTarget): TableEntry {
+export function entryOf({ database, table, settings, shape, kind }: DryRunTarget): TableEntry {
   const { RetentionProperties: retention, MagneticStoreWriteProperties: late, Schema } = settings;
   const [key] = Schema?.CompositePartitionKey ?? [];
   const { columns = [], measures = [] } = shape ?? {};
@@ -47,7 +47,7 @@ export function entryOf({ database, table, settings, shape, traits }: DryRunTarg
     database,
     name: table,
     // The key of a table that does not exist yet has no columns to be checked against.
-    schema: schema.withTraits(shape ? traits : { ...traits, hasKey: false }),
+    schema: schema.withKind(shape ? kind : kind.with({ hasKey: false })),
     retention: {
       memoryHours: retention?.MemoryStoreRetentionPeriodInHours ?? MEMORY_RETENTION_HOURS_DEFAULT,
       magneticDays:
@@ -73,7 +73,7 @@ export async function readStoredRows(
   const { columns } = entryOf(target).schema;
   const stored = `${quotedName(database)}.${quotedName(table)}`;
   const constants = `from_nanoseconds(0) AS time, '${DEFAULT_MEASURE_NAME}' AS measure_name`;
-  const source = target.traits.isLookup ? `(SELECT *, ${constants} FROM ${stored})` : stored;
+  const source = target.kind.hasTime ? stored : `(SELECT *, ${constants} FROM ${stored})`;
   const items = columns.map(({ name, type }) =>
     type === 'timestamp' ? `to_nanoseconds(${quotedName(name)})` : quotedName(name),
   );

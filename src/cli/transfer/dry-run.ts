@@ -32,12 +32,10 @@ export async function dryRun(plan: ImportPlan, target: DryRunTarget): Promise<nu
     stored.add(row);
     if (target.version === 1) seen.add(row);
   };
-  const { isAppendOnly } = target.traits;
+  const { kind } = target;
   const outcomeOf = (record: BuiltRecord, row: ComparedRow) =>
-    isAppendOnly || (record.Dimensions.length === 0 && !target.traits.hasKey)
-      ? 'new'
-      : seen.add(row);
-  const times = !isAppendOnly && target.shape?.measures.length && (await timeRangeOf(plan));
+    kind.appendsRow({ hasDimensions: record.Dimensions.length > 0 }) ? 'new' : seen.add(row);
+  const times = !kind.keepsEqualRows && target.shape?.measures.length && (await timeRangeOf(plan));
   const hasAllStored = !times || (await readStoredRows(target, times, addStored));
   const check = ruleCheckOf(target);
   const errors: RejectedRow[] = [];

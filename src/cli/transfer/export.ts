@@ -16,6 +16,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { TimestreamQueryClient } from '@aws-sdk/client-timestream-query';
 import { markersOf } from '../../base/rows/metric-names.ts';
 import { quotedName } from '../../base/text/sql-quotes.ts';
+import { TableKind } from '../../catalog/api.ts';
 import { distinctNames } from '../../codecs/text/api.ts';
 import { type Mapping, type MeasureColumn, readTime, UTC } from '../../import/api.ts';
 import { findServer, queryClient, type ServerAddress, writeClient } from '../client.ts';
@@ -188,8 +189,8 @@ async function tableManifest(
   const name = nameOf(flags);
   const { columns } = await tableShape(job.client, name);
   const settings = await settingsOf(flags, job);
-  const { isLookup, timeName = 'time' } = settings.traits ?? {};
-  const slices = isLookup ? [] : await findSlices(job.client, retainedSource(flags));
+  const { timeColumn, hasTime } = TableKind.fromJson(settings);
+  const slices = hasTime ? await findSlices(job.client, retainedSource(flags)) : [];
   const files = slices.map(({ from, until, rows }, at) => ({
     name: fileName(job, at),
     from: String(from),
@@ -199,9 +200,9 @@ async function tableManifest(
   const dimensions = columns.filter(({ isDimension }) => isDimension);
   const measures = columns.filter(({ isDimension }) => !isDimension);
   const mapping: Mapping = {
-    ...(!isLookup && { time: { column: timeName, format: 'iso' } }),
+    ...(timeColumn !== undefined && { time: { column: timeColumn, format: 'iso' } }),
     dimensions: Object.fromEntries(dimensions.map(({ name: each }) => [each, each])),
-    measureName: isLookup ? { value: name.table } : 'measure_name',
+    measureName: hasTime ? 'measure_name' : { value: name.table },
     measures: Object.fromEntries(
       measures.map(({ name: each, type }): [string, MeasureColumn] => [
         each,
@@ -221,7 +222,7 @@ async function tableManifest(
     isCompressed,
     mapping,
     table,
-    files: isLookup ? [{ name: fileName(job, 0) }] : files,
+    files: hasTime ? files : [{ name: fileName(job, 0) }],
   };
 }
 
@@ -230,12 +231,13 @@ async function settingsOf(flags: ExportFlags, job: ExportJob): Promise<TableSett
   const client = writeClient(findServer(flags, 'WRITE'));
   const table = await findTable(client, nameOf(flags));
   const history = job.server.url === 'aws' ? {} : await tableHistory(client, nameOf(flags));
-  const traits = history.Traits;
-  const created =
-    traits && (await rowsOf(job.client, `SHOW CREATE TABLE ${qualified(nameOf(flags))}`));
+  const kind = TableKind.fromDescription(history);
+  const created = kind.isPlain
+    ? undefined
+    : await rowsOf(job.client, `SHOW CREATE TABLE ${qualified(nameOf(flags))}`);
   const statement = created?.[0]?.[0] ?? '';
   return {
-    ...(traits && { traits, definition: statement.slice(statement.indexOf('(')) }),
+    ...(created && { ...kind.toJson(), definition: statement.slice(statement.indexOf('(')) }),
     retention: table?.RetentionProperties,
     magneticWrites: table?.MagneticStoreWriteProperties,
     schema: table?.Schema,
@@ -306,8 +308,8 @@ function columnList({ time, dimensions, measures }: Mapping): string {
 
 /** The rows of such a table are sorted, so that an import restores their order of arrival. */
 function appendsRows({ table, mapping }: ExportManifest): boolean {
-  const { isAppendOnly, hasKey } = table?.traits ?? {};
-  return isAppendOnly || (!hasKey && Object.keys(mapping?.dimensions ?? {}).length === 0);
+  const hasDimensions = Object.keys(mapping?.dimensions ?? {}).length > 0;
+  return TableKind.fromJson(table).appendsRow({ hasDimensions });
 }
 
 async function exportSlice(

@@ -8,6 +8,7 @@
  */
 import { resolve } from 'node:path';
 import type { TimestreamWriteClient } from '@aws-sdk/client-timestream-write';
+import { TableKind } from '../../catalog/api.ts';
 import { randomId } from '../../host/random-id.ts';
 import { type IgnoredInput, withFormerNames } from '../../import/api.ts';
 import { type SourceFile, type SourceHints, withFileNames } from '../../import/send/api.ts';
@@ -135,7 +136,7 @@ export async function storeFiles(
 
   async function begin(): Promise<ImportState> {
     const shape = existing && (await shapeOf(flags, target));
-    if ((flags.appendOnly || shape?.traits?.isAppendOnly) && versionOf(flags) !== undefined)
+    if ((flags.appendOnly || shape?.kind.keepsEqualRows) && versionOf(flags) !== undefined)
       throw usage('an append-only table replaces no rows; omit --replace and --record-version');
     const plan = await planOf(opened, { flags, target, manifest, shape });
     // The real service knows no order of columns.
@@ -245,12 +246,11 @@ async function dryRunTarget(
       RetentionProperties: manifest?.table?.retention,
       Schema: manifest?.table?.schema,
     },
-    traits: {
-      ...(shape ? shape.traits : manifest?.table?.traits),
+    kind: (shape?.kind ?? TableKind.fromJson(manifest?.table)).with({
       ...(flags.key !== undefined && { isLookup: true }),
       ...(flags.appendOnly && { isAppendOnly: true }),
       ...(flags.futureWindow !== undefined && { futureHours: futureHoursOf(flags.futureWindow) }),
-    },
+    }),
     version: versionOf(flags) ?? 1,
     nowMs: Number(now?.[0]?.[0] ?? Date.now()),
   };
@@ -271,7 +271,7 @@ async function shapeOf(flags: ImportFlags, target: TableName): Promise<TableShap
   });
   const named = {
     ...shape,
-    traits: history?.Traits,
+    kind: TableKind.fromDescription(history),
     columns: withFormerNames(shape.columns, history?.FormerColumnNames),
   };
   return history?.HasUndoneImport ? await withLeftovers(client, target, named) : named;

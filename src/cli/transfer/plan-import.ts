@@ -41,10 +41,10 @@ function hintsOfTable(
   { profile }: Survey,
 ): Partial<MappingHints> {
   if (shape === undefined) return {};
-  const { isLookup, timeName } = shape.traits ?? {};
-  const column = flags.time ?? profile.columns.find(({ name }) => name === timeName)?.name;
+  const { hasTime, renamedTime } = shape.kind;
+  const column = flags.time ?? profile.columns.find(({ name }) => name === renamedTime)?.name;
   const time = { ...mappingHints(flags).time, column };
-  return { time, isLookup };
+  return { time, isLookup: !hasTime };
 }
 
 /** A table with a time needs one in each row, and a lookup table would drop it. */
@@ -52,9 +52,7 @@ function checkTime(
   hasTime: boolean,
   { flags, target, manifest, shape }: Parameters<typeof planOf>[1],
 ): void {
-  const isLookup = shape
-    ? shape.traits?.isLookup === true
-    : !hasTime && (flags.key ?? manifest) !== undefined;
+  const isLookup = shape ? !shape.kind.hasTime : !hasTime && (flags.key ?? manifest) !== undefined;
   if (hasTime !== isLookup) return;
   const name = `${target.database}.${target.table}`;
   throw usage(
@@ -124,7 +122,7 @@ export async function planOf(
   }
   const { mapping } = guess;
   if (zone === undefined) checkStatedZones(survey, mapping);
-  const mayClash = mapping.time && !flags.appendOnly && !shape?.traits?.isAppendOnly;
+  const mayClash = mapping.time && !flags.appendOnly && !shape?.kind.keepsEqualRows;
   if (mayClash && flags.dimensions === undefined && flags.fileDimension === undefined) {
     const clash = await findClash(localFiles, files, mapping);
     if (clash !== undefined) throw usage(clashQuestion(files, clash));

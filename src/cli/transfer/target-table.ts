@@ -13,7 +13,7 @@ import { NAME_LENGTH_MAX } from '../../base/limits/catalog.ts';
 import { tableNameError } from '../../base/rows/names.ts';
 import { quotedName } from '../../base/text/sql-quotes.ts';
 import type { MeasureType, StoredType } from '../../base/types.ts';
-import type { TableTraits } from '../../catalog/api.ts';
+import { type KindDescription, TableKind } from '../../catalog/api.ts';
 import {
   createTableStatement,
   isApiName,
@@ -72,11 +72,11 @@ export function qualified({ database, table }: TableName): string {
 /** Gives an existing table the properties that the flags ask for. */
 export async function adjustTable(
   target: TableName,
-  { traits }: TableShape,
+  { kind }: TableShape,
   { options, run }: Pick<NewTable, 'options' | 'run'>,
 ): Promise<void> {
   const table = qualified(target);
-  const appendOnly = options.appendOnly && !traits?.isAppendOnly;
+  const appendOnly = options.appendOnly && !kind.keepsEqualRows;
   if (appendOnly && (await run(`SELECT 1 FROM ${table} LIMIT 1`)).length > 0) {
     throw usage(
       `${table} has rows and is not append-only, so those of an earlier import would be stored ` +
@@ -158,7 +158,8 @@ export interface TableShape {
   readonly measures: readonly { readonly name: string; readonly type: MeasureType }[];
   /** The columns that an undone import has left without values. They are not in `columns`. */
   readonly leftovers?: readonly TableColumn[];
-  readonly traits?: TableTraits | undefined;
+  /** It is plain unless the table has been described. */
+  readonly kind: TableKind;
 }
 
 export async function tableShape(
@@ -178,6 +179,7 @@ export async function tableShape(
   const only = measures.length === 1 ? measures[0]?.[0] : undefined;
   return {
     columns,
+    kind: TableKind.plain,
     measureName: only,
     measures: measures.map(([measure = '', type]) => ({
       name: measure,
@@ -204,11 +206,10 @@ export async function viewShape(
 }
 
 /** What Tessera adds to the response of DescribeTable. */
-export interface TableHistory {
+export interface TableHistory extends KindDescription {
   /** The current name of each renamed column by its former name. */
   readonly FormerColumnNames?: Readonly<Record<string, string>>;
   readonly HasUndoneImport?: true;
-  readonly Traits?: TableTraits;
 }
 
 export async function tableHistory(

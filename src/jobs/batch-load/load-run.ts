@@ -106,7 +106,7 @@ export class LoadRun {
     this.#writer = loadWriter({
       ...deps,
       ...target,
-      mayReorder: !deps.catalog.findTable(target)?.schema.traits?.isAppendOnly,
+      mayReorder: !deps.catalog.findTable(target)?.schema.kind.keepsEqualRows,
       accountId: deps.catalog.accountId,
       backoff: this.#backoff,
       version: BigInt(definition.recordVersion),

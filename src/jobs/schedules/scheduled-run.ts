@@ -117,7 +117,7 @@ class RunWork {
     const { catalog, random, writeAtomically } = this.#deps;
     const { accountId, trigger, invocationMs } = this.#context;
     const table = catalog.forAccount(accountId).findTable(this.#target());
-    if (!table?.schema.traits?.isAppendOnly) {
+    if (!table?.schema.kind.keepsEqualRows) {
       const target = this.#query.definition.targetConfiguration?.timestreamConfiguration;
       return void (await this.#writeRows({}, target?.dimensionMappings.length === 0));
     }

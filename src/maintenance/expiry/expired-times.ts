@@ -7,7 +7,7 @@
 import { ServiceError } from '../../base/errors.ts';
 import { EXPIRED_RANGES_MAX } from '../../base/limits/views.ts';
 import type { MsRange } from '../../base/time/ms-ranges.ts';
-import { allViewsOf, type Catalog, type TableEntry } from '../../catalog/api.ts';
+import { allViewsOf, type Catalog, shortestBinMs, type TableEntry } from '../../catalog/api.ts';
 import { type ObjectHold, type ObjectPin, objectTimes, relationParts } from '../../magnetic/api.ts';
 import type { TileObject } from '../../tiles/api.ts';
 import type { WritingDeps } from '../objects/write-objects.ts';
@@ -31,9 +31,7 @@ export async function expiredTimes(
   const views = allViewsOf(catalog.state, table);
   const gapMs = Math.min(
     object.rows <= SMALL_ROWS_MAX ? FUTURE_BIN_MS : Infinity,
-    ...views.map(({ materialization: { binMs, calendar } }) =>
-      calendar ? Math.floor(binMs / 2) : binMs,
-    ),
+    ...views.map(shortestBinMs),
   );
   const select = sealer.select?.bind(sealer);
   if (select === undefined || span[1] - span[0] <= gapMs) return [span];

@@ -3,7 +3,7 @@ import type { Nanos, TableId } from '../../base/brand.ts';
 import { STALE_RANGES_MAX } from '../../base/limits/views.ts';
 import { unionOf } from '../../base/numbers/intervals.ts';
 import { type MsRange, msRangeOf, wholeBins } from '../../base/time/ms-ranges.ts';
-import { type Catalog, viewsOf } from '../../catalog/api.ts';
+import { binsOf, type Catalog, viewsOf } from '../../catalog/api.ts';
 import type { MemoryStore, TileSnapshot } from '../../memory/api.ts';
 
 /**
@@ -27,7 +27,7 @@ export function changedTimes(
   snapshots: readonly TileSnapshot[],
 ): readonly MsRange[] {
   const entry = state.tables.get(table);
-  const bins = (entry ? viewsOf(state, entry) : []).map((view) => view.materialization.binMs);
+  const bins = (entry ? viewsOf(state, entry) : []).map((view) => binsOf(view).binMs);
   const binMs = Math.min(...bins);
   const ranges: MsRange[] = [];
   for (const { statistics, descriptor } of snapshots) {

@@ -6,7 +6,12 @@
 import type { Nanos, TileId } from '../../base/brand.ts';
 import { MANIFEST_CHARS_MAX } from '../../base/limits/manifests.ts';
 import { larger } from '../../base/numbers/arithmetic.ts';
-import { memoryHorizon, type Retention, type TableEntry } from '../../catalog/api.ts';
+import {
+  isMaterialized,
+  memoryHorizon,
+  type Retention,
+  type TableEntry,
+} from '../../catalog/api.ts';
 import {
   charsOf,
   storedIn,
@@ -45,8 +50,8 @@ const WINDOW_OBJECTS_MAX = 512;
  */
 const VIEW_DELAY = 7n * DAY;
 
-export function retilingDelayOf({ materialization }: TableEntry): bigint | undefined {
-  return materialization && VIEW_DELAY;
+export function retilingDelayOf(table: TableEntry): bigint | undefined {
+  return isMaterialized(table) ? VIEW_DELAY : undefined;
 }
 
 /** Returns the time at which the objects are old enough to be re-tiled, if it is still ahead. */

@@ -20,6 +20,7 @@ import {
   type CatalogChange,
   isDormant,
   isNeededByView,
+  sourceIdOf,
   storedRetention,
   type TableEntry,
 } from '../../catalog/api.ts';
@@ -204,7 +205,7 @@ export class DueTiles {
   #follow(change: CatalogChange): void {
     if (change.kind === 'table-updated') this.#reset(change.table.id);
     if (change.kind === 'table-deleted') this.#expiring.reset(change.table.id);
-    const source = 'table' in change ? change.table.materialization?.source : undefined;
+    const source = 'table' in change ? sourceIdOf(change.table) : undefined;
     if (source !== undefined) this.#reset(source);
     if (!('tiles' in change)) return;
     if (

@@ -8,6 +8,7 @@ import type { MsRange } from '../../base/time/ms-ranges.ts';
 import {
   type Catalog,
   type CatalogState,
+  feedsViews,
   isNeededByView,
   type ReadSet,
   readSetOf,
@@ -99,7 +100,7 @@ export class TileCommits {
   ): SealRecord | undefined {
     const { table, tile } = this.read(record.tile, state) ?? {};
     if (table === undefined || tile === undefined || this.awaitsUpgrade(table)) return undefined;
-    const known = table.dependents && knownHotRows(this.#options.memory, tile);
+    const known = feedsViews(table) ? knownHotRows(this.#options.memory, tile) : undefined;
     const exact = unionOf(times);
     const nowMs = this.#options.clock.nowMs();
     const horizonMs = retentionHorizonMs(storedRetention(state, table), nowMs);
@@ -109,11 +110,11 @@ export class TileCommits {
     return {
       ...record,
       expired: unionOf(exact, RECORD_ITEMS_MAX),
-      ...(table.dependents && { finalizesBins: true }),
+      ...(feedsViews(table) && { finalizesBins: true }),
     };
   }
 
-  awaitsUpgrade({ dependents }: TableEntry): boolean {
-    return dependents !== undefined && !this.#options.catalog.compatibility.allows('final-bins');
+  awaitsUpgrade(table: TableEntry): boolean {
+    return feedsViews(table) && !this.#options.catalog.compatibility.allows('final-bins');
   }
 }

@@ -14,8 +14,10 @@ import { NAME_LABEL } from '../../base/rows/metric-names.ts';
 import { SLOT_DIMENSION } from '../../base/rows/names.ts';
 import { floorMs, type MsRange } from '../../base/time/ms-ranges.ts';
 import {
+  binsOf,
   downsampledViews,
   type MaterializedView,
+  resolutionsOf,
   retentionHorizonMs,
   type TableEntry,
   TableSchema,
@@ -38,6 +40,7 @@ import {
   type StoredMeasure,
   TableMetrics,
   tableOfSelector,
+  type Windows,
 } from '../../promql/api.ts';
 import type { ColumnRef } from '../analyse/api.ts';
 import { walk } from '../analyse/tree.ts';
@@ -48,7 +51,6 @@ import type { QueryPlan } from '../plan/plan-query.ts';
 import { columnName, type ScanPlan } from '../plan/scan-plan.ts';
 import type { CatalogLookup } from '../resolve/catalog-lookup.ts';
 import { type MetricTable, metricTables } from '../resolve/metric-tables.ts';
-import { resolutionsOf } from '../resolve/resolutions.ts';
 import { ListingPlan } from './plan-listing.ts';
 
 export interface SeriesScanPlan {
@@ -192,13 +194,13 @@ export class MetricsPlanner {
     const { state } = this.#lookup;
     if (downsampledViews(state, entry).length === 0)
       return { parts: [...markersFor([entry]), own] };
-    const options = { nowMs: this.#nowMs, binMsMax, mayEstimate };
-    const { raw, stored, backfilled, excluded } = resolutionsOf(
-      this.#lookup,
-      entry,
-      selection,
-      options,
-    );
+    const { windows } = selection;
+    const { raw, stored, backfilled, excluded } = resolutionsOf(state, entry, own.times, {
+      nowMs: this.#nowMs,
+      binMsMax,
+      suitsEstimate: (binMs) => mayEstimate && windows !== undefined && suits(windows, binMs),
+      planned: (view) => this.#lookup.views.planned(view),
+    });
     if (excluded !== undefined)
       warnings.add(
         'Raw samples of these times have expired, and max_source_resolution excludes the ' +
@@ -272,13 +274,25 @@ export class MetricsPlanner {
   }
 }
 
+/** A window that cuts bins is estimated well enough if it is this many times as long. */
+const WINDOW_BINS_MIN = 5;
+
+/** Whether a function over these windows can be estimated from bins of this width. */
+function suits({ name, ends, rangeMs }: Windows, binMs: number): boolean {
+  const { needs } = downsampledFunction(name);
+  if (needs !== 'end' && needs !== 'edges') return false;
+  const edges = [ends.startMs, ends.stepMs, needs === 'end' ? 0 : rangeMs];
+  if (edges.every((ms) => ms % binMs === 0)) return true;
+  return ends.stepMs >= binMs && rangeMs >= WINDOW_BINS_MIN * binMs;
+}
+
 function partOf(view: MaterializedView, times: MsRange): Part {
   const metrics = TableMetrics.of(view.schema, TableSchema.empty);
   return {
     name: { database: view.database, table: view.name },
     metrics,
     times,
-    binMs: view.materialization.binMs,
+    binMs: binsOf(view).binMs,
   };
 }
 

@@ -22,7 +22,7 @@
 import type { TableId } from '../../base/brand.ts';
 import { type Action, databaseResource, tableResource } from '../../base/caller.ts';
 import { validation } from '../../base/errors.ts';
-import type { AccountState } from '../../catalog/api.ts';
+import { type AccountState, sourceOf } from '../../catalog/api.ts';
 import { type AlteredTable, type AnalysedStatement, analyse } from '../analyse/api.ts';
 import type { ClientSession } from '../analyse/schema-lookup.ts';
 import type { AnyStatement } from '../parse/api.ts';
@@ -91,8 +91,8 @@ function viewModeOf(statement: AnyStatement) {
 
 /** A plan counts the rows that each scan reads, which a materialized view may otherwise hide. */
 function authorizeSources(lookup: CatalogLookup): void {
-  for (const { materialization } of lookup.views.all) {
-    const source = materialization && lookup.state.tables.get(materialization.source);
+  for (const view of lookup.views.all) {
+    const source = sourceOf(lookup.state, view);
     if (source === undefined) continue;
     lookup.use(
       'timestream:Select',

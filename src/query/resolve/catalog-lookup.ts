@@ -145,9 +145,9 @@ export class CatalogLookup implements SchemaLookup {
     const columns = fieldsOf(schema);
     const hasSlots = schema.dimensionId(SLOT_DIMENSION) !== undefined;
     const isKeyless = schema.dimensions.length === 0 && schema.measures.size > 0;
-    const mayAppend = hasSlots || schema.traits?.isAppendOnly || isKeyless;
+    const mayAppend = hasSlots || schema.kind.keepsEqualRows || isKeyless;
     return {
-      ref: schema.traits?.isLookup ? { ...ref, isLookup: true } : ref,
+      ref: schema.kind.hasTime ? ref : { ...ref, isLookup: true },
       columns: this.#hasLoads ? [...columns, ...LOAD_FIELDS] : columns,
       hidden: mayAppend ? APPEND_FIELDS : undefined,
       traits: schema.traits,

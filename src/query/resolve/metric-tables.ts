@@ -2,7 +2,7 @@
 import { type Action, tableResource } from '../../base/caller.ts';
 import { validation } from '../../base/errors.ts';
 import { markersOf, NAME_LABEL } from '../../base/rows/metric-names.ts';
-import type { TableEntry } from '../../catalog/api.ts';
+import { canHoldSamples, type TableEntry } from '../../catalog/api.ts';
 import {
   isNumeric,
   labelSources,
@@ -32,7 +32,7 @@ export function metricTables(
   tables.use('timestream:Select', tableResource(name));
   const owner = tables.entry(name);
   if (owner === undefined) return [];
-  if (owner.view !== undefined || owner.schema.traits?.isLookup) {
+  if (!canHoldSamples(owner)) {
     const what = `${name.database}.${name.table} is ${owner.view ? 'a view' : 'a lookup table'}`;
     const reader = isTranslated ? 'this function' : 'remote read';
     throw validation(`${what}, and ${reader} needs a table${owner.view ? '' : ' with times'}.`);

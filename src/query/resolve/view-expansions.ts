@@ -6,16 +6,16 @@
  */
 import { assertDefined } from '../../base/assert.ts';
 import { validation } from '../../base/errors.ts';
-import { VIEW_DEPTH_MAX, VIEW_REFERENCES_MAX, VIEW_SCANS_MAX } from '../../base/limits/views.ts';
-import { unionOf, withoutAll } from '../../base/numbers/intervals.ts';
+import { VIEW_DEPTH_MAX, VIEW_REFERENCES_MAX } from '../../base/limits/views.ts';
 import { ARRIVAL_COLUMN_NAME } from '../../base/rows/hidden-columns.ts';
 import {
   type AccountState,
   type CatalogState,
-  finalBins,
   isMaterialized,
-  liveBins,
+  isStillValid,
   type MaterializedView,
+  type PlannedView,
+  planView,
   type SchemaColumn,
   type ShownColumn,
   shownColumns,
@@ -23,13 +23,7 @@ import {
 } from '../../catalog/api.ts';
 import type { TableField } from '../analyse/api.ts';
 import type { ColumnRef, ExpandedView, SchemaLookup } from '../analyse/schema-lookup.ts';
-import {
-  isStillValid,
-  materializedViewQuery,
-  type PlannedView,
-  plainViewQuery,
-  withZones,
-} from './view-queries.ts';
+import { materializedViewQuery, plainViewQuery, withZones } from './view-queries.ts';
 
 const ARRIVAL_FIELD: ColumnRef = {
   name: ARRIVAL_COLUMN_NAME,
@@ -72,16 +66,14 @@ export class ViewExpansions {
     const known = this.#planned.find((each) => each.view === view);
     if (known !== undefined) return known;
     if (!this.#all.includes(view)) this.#count(view);
-    const scans = unionOf(liveBins(this.#state, view), VIEW_SCANS_MAX);
-    this.#planned.push({ view, scans, live: withoutAll(scans, finalBins(view.materialization)) });
+    this.#planned.push(planView(this.#state, view));
     return this.#planned.at(-1)!;
   }
 
   materialized(view: MaterializedView, includesExpired: boolean): ExpandedView {
     this.#count(view);
     const planned = this.planned(view);
-    const { source: id, sourceColumns } = view.materialization;
-    const source = this.#state.tables.get(id);
+    const { source, sourceColumns } = planned;
     const isOwn = (database: string, table: string) =>
       database === view.database && table === view.name;
     const lookup: SchemaLookup = {
@@ -111,7 +103,7 @@ export class ViewExpansions {
         };
       },
     };
-    const query = materializedViewQuery(planned, source, includesExpired);
+    const query = materializedViewQuery(planned, includesExpired);
     // Expired bins are read only by the server itself, which needs instants.
     return { query: includesExpired ? query : withZones(view, query), lookup };
   }

@@ -5,20 +5,16 @@
  *     UNION ALL its own query over the source WHERE the time is in a range of live bins
  *     UNION ALL …
  *
- * Which bins are live depends on the catalog's state (catalog/views/materialized-views.ts), so a
- * plan has to be checked against the state in which its snapshot is taken.
+ * The catalog decides which bins are live (catalog/views/planned-view.ts).
  */
 import { assert, assertDefined } from '../../base/assert.ts';
-import { covers, overlaps, withoutAll } from '../../base/numbers/intervals.ts';
+import { withoutAll } from '../../base/numbers/intervals.ts';
 import { quotedName, quotedText } from '../../base/text/sql-quotes.ts';
 import type { MsRange } from '../../base/time/ms-ranges.ts';
 import {
-  type CatalogState,
-  finalBins,
-  isMaterialized,
-  liveBins,
   type MaterializedView,
   NON_FINITE_COLUMN,
+  type PlannedView,
   type TableEntry,
   type ViewColumn,
 } from '../../catalog/api.ts';
@@ -32,31 +28,6 @@ import {
   type Select,
 } from '../parse/api.ts';
 
-/** A materialized view as a plan reads it. */
-export interface PlannedView {
-  readonly view: MaterializedView;
-  /** The bins that the plan computes from the source. */
-  readonly live: readonly MsRange[];
-  /** The few ranges in which it reads them. They may have final bins in between. */
-  readonly scans: readonly MsRange[];
-}
-
-/** Whether the plan gives the view's current rows in this state. */
-export function isStillValid(
-  { view: planned, live }: PlannedView,
-  state: Pick<CatalogState, 'tables' | 'tiles'>,
-): boolean {
-  const view = state.tables.get(planned.id);
-  if (!isMaterialized(view)) return false;
-  const { hasNonFinite } = view.materialization;
-  return (
-    view.view?.sql === planned.view?.sql &&
-    hasNonFinite === planned.materialization.hasNonFinite &&
-    !finalBins(view.materialization).some((bins) => overlaps(live, bins)) &&
-    covers(live, liveBins(state, view))
-  );
-}
-
 /** The view keeps the columns that it had when it was created, even if its query has a `*`. */
 export function plainViewQuery({ view }: TableEntry): Query {
   const { sql, columns } = assertDefined(view, 'a view');
@@ -65,13 +36,12 @@ export function plainViewQuery({ view }: TableEntry): Query {
 
 /** With `includesExpired`, the result has the bins that are past the view's own retention. */
 export function materializedViewQuery(
-  { view, live, scans }: PlannedView,
-  source: TableEntry | undefined,
+  { view, source, hasNonFinite, live, scans }: PlannedView,
   includesExpired: boolean,
 ): Query {
   const { columns } = assertDefined(view.view, 'a view');
   const items = columns.map(
-    (column, at) => `${storedValue(view, column, at)} AS ${quotedName(column.name)}`,
+    (column, at) => `${storedValue(column, at, hasNonFinite)} AS ${quotedName(column.name)}`,
   );
   const outside = live.map((bins) => outsideRange('time', bins));
   const where = outside.length === 0 ? '' : ` WHERE ${outside.join(' AND ')}`;
@@ -143,11 +113,11 @@ function instant(ms: number): string {
   return `from_milliseconds(${ms})`;
 }
 
-function storedValue(view: MaterializedView, { type, stored }: ViewColumn, at: number): string {
+function storedValue({ type, stored }: ViewColumn, at: number, hasNonFinite: boolean): string {
   const { name, type: storedType } = assertDefined(stored, 'a stored column');
   const value = quotedName(name);
   if (type !== storedType) return `CAST(${value} AS ${type})`;
-  if (type !== 'double' || !view.materialization.hasNonFinite) return value;
+  if (type !== 'double' || !hasNonFinite) return value;
   const cases = `WHEN 'n' THEN nan() WHEN '+' THEN infinity() WHEN '-' THEN -infinity()`;
   return `coalesce(${value}, CASE substr(${NON_FINITE_COLUMN}, ${at + 1}, 1) ${cases} END)`;
 }

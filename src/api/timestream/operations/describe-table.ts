@@ -16,12 +16,12 @@ export function describeTable({ catalog }: Needs<'catalog'>): Handler {
     const own = catalog.forAccount(context.accountId);
     const entry = own.table({ database, table });
     const Metrics = IncludeMetrics ? renderMetrics(own, { database, table }) : undefined;
-    const { formerNames, traits } = entry.schema;
+    const { formerNames, kind } = entry.schema;
     return stringifyExact({
       Table: renderTable(entry, context),
       // An extension for imports, which must know the names that writes still accept.
       ...(formerNames.size > 0 && { FormerColumnNames: Object.fromEntries(formerNames) }),
-      ...(traits && { Traits: { ...traits } }),
+      ...kind.toDescription(),
       ...(Metrics && { Metrics }),
       // Imports may then retype columns without values, unless a statement has declared them.
       ...(entry.hasUndoneImport && !entry.schema.declaredColumns && { HasUndoneImport: true }),

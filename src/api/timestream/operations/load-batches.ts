@@ -75,7 +75,7 @@ export function loadBatches<Header extends BatchHeader>(
     if (!(error instanceof ServiceError) || WHOLE.has(error.name)) return true;
     const name = { database: header.TargetDatabaseName, table: header.TargetTableName };
     return (
-      isTransient(error) && header.Origin === undefined && ingest.isAppendOnly(name, accountId)
+      isTransient(error) && header.Origin === undefined && ingest.keepsEqualRows(name, accountId)
     );
   };
   const loadAll = async (

@@ -60,11 +60,11 @@ export function writeRecords({
 
 /** Whether repeating the request would add its rows again. */
 export function isAppend(
-  ingest: Pick<Ingest, 'isAppendOnly'>,
+  ingest: Pick<Ingest, 'keepsEqualRows'>,
   accountId: string,
   { databaseName, tableName }: DecodedWrite,
 ): boolean {
-  return ingest.isAppendOnly({ database: databaseName, table: tableName }, accountId);
+  return ingest.keepsEqualRows({ database: databaseName, table: tableName }, accountId);
 }
 
 function requireWrite(caller: Caller, { databaseName, tableName }: DecodedWrite): void {

@@ -20,7 +20,7 @@ export interface ThreadCallsDeps {
   readonly callers: Pick<Callers, 'callerOf' | 'signingKeys'>;
   readonly cells: Pick<CellDirectory, 'isHere' | 'placementOf'>;
   readonly operations: readonly Operation[];
-  readonly ingest: Pick<Ingest, 'isAppendOnly'>;
+  readonly ingest: Pick<Ingest, 'keepsEqualRows'>;
   readonly lender: SnapshotLender;
   readonly logger: Pick<Logger, 'error'>;
   /** Absent where no signatures are verified. */

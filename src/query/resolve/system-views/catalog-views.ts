@@ -17,20 +17,21 @@ import { likeMatcher } from '../../../base/text/like-matcher.ts';
 import { quotedText } from '../../../base/text/sql-quotes.ts';
 import {
   type AccountState,
-  finalBefore,
+  canHoldSamples,
   isMaterialized,
   kindOfTable,
   listedTables,
-  type MaterializedView,
+  type RefreshFailure,
   shownColumns,
+  sourceOf,
+  type TableEntry,
+  viewStatus,
 } from '../../../catalog/api.ts';
 import { metricList } from '../../../promql/api.ts';
 import { CATALOG } from '../../analyse/api.ts';
 import { type Expression, parseStatement, type Query } from '../../parse/api.ts';
 import { EMPTY_JDBC_VIEWS } from './empty-jdbc-views.ts';
 import { SERIES_COLUMNS, seriesRelation } from './series-view.ts';
-import { progressOf } from './view-progress.ts';
-import { warningOf } from './view-warning.ts';
 
 type Reader = Pick<Caller, 'require'>;
 
@@ -379,36 +380,36 @@ function rowsOf(
   }
   if (source === 'series') {
     return tables
-      .filter(({ view, schema }) => !view && !schema.traits?.isLookup)
+      .filter(canHoldSamples)
       .filter(({ database, name: table }) =>
         may(reader, 'timestream:Select', tableResource({ database, table })),
       )
       .map(({ database, name }) => [database, name]);
   }
   if (source === 'views') {
-    return tables.flatMap(({ database, name, view, materialization }) =>
-      view && !materialization ? [[database, name, view.sql]] : [],
+    return tables.flatMap((table) =>
+      table.view && !isMaterialized(table) ? [[table.database, table.name, table.view.sql]] : [],
     );
   }
   if (source === 'materialized') {
     return tables.filter(isMaterialized).map((view) => {
-      const { staleBins, progress } = progressOf(state, view);
-      const numbers = [staleBins, progress, finalBefore(view.materialization) ?? ''].map(String);
+      const { staleBins, progress, finalBeforeMs, failure, warning } = viewStatus(state, view);
+      const numbers = [staleBins, progress, finalBeforeMs ?? ''].map(String);
       return [
         view.database,
         view.name,
         view.view?.sql ?? '',
         view.comment ?? '',
         ...numbers,
-        refreshErrorOf(view, { state, reader }),
-        warningOf(state, view),
+        refreshErrorOf(failure, sourceOf(state, view), reader),
+        warning,
       ];
     });
   }
   let chars = 0;
   return tables.flatMap(({ database, name: table, schema, view }) =>
     (view?.columns.length ? view.columns : shownColumns(schema)).map(({ name, type }, at) => {
-      const comment = schema.commentOn(name === schema.traits?.timeName ? 'time' : name) ?? '';
+      const comment = schema.commentOn(name === schema.kind.timeColumn ? 'time' : name) ?? '';
       const displayed = type.replace(/^timestamp/, '$&(9)');
       const row = [database, table, name, displayed, String(at + 1), comment];
       for (const text of row) chars += text.length + SEPARATOR.length;
@@ -453,11 +454,10 @@ function may(reader: Reader, action: Action, resource: string): boolean {
 
 /** The reason may quote a value of the source, so it needs the permission to read that table. */
 function refreshErrorOf(
-  { materialization }: MaterializedView,
-  { state, reader }: Pick<ViewContext, 'state' | 'reader'>,
+  failure: RefreshFailure | undefined,
+  source: TableEntry | undefined,
+  reader: Reader,
 ): string {
-  const { failure } = materialization;
-  const source = state.tables.get(materialization.source);
   if (failure === undefined || source === undefined) return '';
   const text = `The refresh from ${new Date(failure.bins[0]).toISOString()} failed`;
   try {

@@ -10,18 +10,18 @@
  */
 import { intersectionOf, unionOf, withoutAll } from '../../base/numbers/intervals.ts';
 import type { MsRange } from '../../base/time/ms-ranges.ts';
+import type { CatalogState } from '../catalog-state.ts';
+import type { TableEntry } from '../tables/entries.ts';
+import { retentionHorizonMs } from '../tables/retention.ts';
 import {
   backfilledBins,
-  binsAround,
   downsampledViews,
   finalBins,
   type MaterializedView,
-  retentionHorizonMs,
   sealedSpans,
-  type TableEntry,
-} from '../../catalog/api.ts';
-import { downsampledFunction, type Selection, type Windows } from '../../promql/api.ts';
-import type { CatalogLookup } from './catalog-lookup.ts';
+} from './materialized-views.ts';
+import type { PlannedView } from './planned-view.ts';
+import { binsAround } from './view-bins.ts';
 
 export interface Resolutions {
   /** The times to read from the table, including samples that are past its retention. */
@@ -42,27 +42,23 @@ interface ViewTimes {
 export interface ResolutionOptions {
   readonly nowMs: number;
   readonly binMsMax: number;
-  /** Whether a view may be read although the table has the samples. */
-  readonly mayEstimate: boolean;
+  /** Whether a view with such bins may be read although the table has the samples. */
+  readonly suitsEstimate: (binMs: number) => boolean;
+  /** Returns how the statement reads the view. */
+  readonly planned: (view: MaterializedView) => PlannedView;
 }
-
-/** A window that cuts bins is estimated well enough if it is this many times as long. */
-const WINDOW_BINS_MIN = 5;
 
 /** The table must have a downsampled view. */
 export function resolutionsOf(
-  { state, views: expansions }: CatalogLookup,
+  state: Pick<CatalogState, 'tables' | 'tiles'>,
   table: TableEntry,
-  { fromMs, toMs, windows }: Selection,
-  { nowMs, binMsMax, mayEstimate }: ResolutionOptions,
+  wanted: MsRange,
+  { nowMs, binMsMax, suitsEstimate, planned }: ResolutionOptions,
 ): Resolutions {
-  const wanted: MsRange = [fromMs, toMs + 1];
   const retained: MsRange = [retentionHorizonMs(table.retention, nowMs), Infinity];
   const all = downsampledViews(state, table);
   const views = all.filter(({ materialization }) => materialization.binMs <= binMsMax);
-  const suited = views.filter(
-    ({ materialization }) => mayEstimate && windows && suits(windows, materialization.binMs),
-  );
+  const suited = views.filter(({ materialization }) => suitsEstimate(materialization.binMs));
   const lost = table.expired ?? all.flatMap(({ materialization }) => finalBins(materialization));
   const gone = withoutAll([wanted], withoutAll([retained], lost));
   const hasRows = ({ view, times }: ViewTimes) => sealedSpans(state, view.id, times).length > 0;
@@ -74,7 +70,7 @@ export function resolutionsOf(
     // The table keeps a bin whole until all of it is past the retention.
     const kept = intersectionOf(own, [binsAround(retained, materialization)]);
     const complete = withoutAll(kept, finalBins(materialization));
-    const live = intersectionOf(own, expansions.planned(view).live);
+    const live = intersectionOf(own, planned(view).live);
     const onlyRaw = suited.includes(view) ? live : [...live, ...complete];
     raw.push(...onlyRaw, ...withoutAll(kept, complete));
     assigned.push(...withoutAll(own, onlyRaw).map((times) => ({ view, times })));
@@ -132,12 +128,4 @@ function divided(
 /** Returns the times that a view has never stored, or no longer shows. */
 function absentFrom({ retention, expired = [] }: TableEntry, nowMs: number): readonly MsRange[] {
   return [[-Infinity, retentionHorizonMs(retention, nowMs)], ...expired];
-}
-
-function suits({ name, ends, rangeMs }: Windows, binMs: number): boolean {
-  const { needs } = downsampledFunction(name);
-  if (needs !== 'end' && needs !== 'edges') return false;
-  const edges = [ends.startMs, ends.stepMs, needs === 'end' ? 0 : rangeMs];
-  if (edges.every((ms) => ms % binMs === 0)) return true;
-  return ends.stepMs >= binMs && rangeMs >= WINDOW_BINS_MIN * binMs;
 }
