@@ -5,12 +5,13 @@
 
 import { assertDefined } from '../base/assert.ts';
 import type { TableId } from '../base/brand.ts';
+import { hash32 } from '../base/bytes/hash.ts';
 import { sumOf } from '../base/numbers/arithmetic.ts';
 import type { StoredType } from '../base/types.ts';
 import type { TableEntry } from '../catalog/api.ts';
 import type { MagneticStore, ReadableObject, StoredFile } from '../magnetic/api.ts';
-import type { LentMemory, RowOfBatch, TileImage } from '../memory/api.ts';
-import { SERIES_KEYS, type TileObject } from '../tiles/api.ts';
+import type { LentMemory, RowOfBatch, SealedSeries, TileImage } from '../memory/api.ts';
+import { MEASURE_NAME_ID, SERIES_KEYS, type TileObject } from '../tiles/api.ts';
 
 /** An object to decode into the layout of a hot tile, with the requested columns. */
 export interface CachedObject extends ReadableObject {
@@ -36,8 +37,22 @@ interface CachedColumn {
   readonly textBytes?: number;
 }
 
-/** The times that are needed of each series, by `seriesKeyOf()`. */
-export type Points = ReadonlyMap<string, readonly bigint[]>;
+/**
+ * The times that are needed of each series, by `seriesHashOf()`. A reader can compute these hashes
+ * one key column at a time, without building the series that it does not need.
+ */
+export type Points = ReadonlyMap<number, readonly bigint[]>;
+
+/** Returns the sum of `keyHashOf()` over the series' key, as a signed 32-bit integer. */
+export function seriesHashOf({ dimensions, measureName }: SealedSeries['definition']): number {
+  const first = keyHashOf(MEASURE_NAME_ID, measureName);
+  return dimensions.reduce((sum, { id, value }) => (sum + keyHashOf(id, value)) | 0, first);
+}
+
+/** Hashes the value of a dimension, or with MEASURE_NAME_ID the measure name. */
+export function keyHashOf(id: number, value: string): number {
+  return hash32(value, id - MEASURE_NAME_ID) | 0;
+}
 
 /** With `points`, rows that are far from all of them need not be decoded. */
 export interface ObjectPart extends CachedObject {
@@ -164,6 +179,17 @@ export function chunkBytes({ rows, columns }: Pick<CachedObject, 'rows' | 'colum
 /** Estimates the size of the decoded object. Its series are negligible. */
 export function cachedBytes(object: Pick<CachedObject, 'rows' | 'columns'>): number {
   return chunkBytes(object) + textBytesOf(object.columns) * DICTIONARY_GROWTH;
+}
+
+/**
+ * The memory that each series takes while an object is decoded: its definition in the heap of the
+ * decoding thread, its entries in the tile's indexes, and the unused rows of its last chunk.
+ */
+const DECODING_SERIES_BYTES = 1000;
+
+/** Estimates the memory that decoding a whole object needs at its peak. */
+export function decodingBytes(object: CachedObject): number {
+  return chunkBytes(object) + (object.series ?? 0) * DECODING_SERIES_BYTES;
 }
 
 export type CellKind = 'double' | 'integer' | 'code' | 'boolean';

@@ -5,7 +5,8 @@
  *     arrays     unpacked
  *     coarse     rolled up into longer spans, or across series
  *
- * It also holds the row groups from the footers of objects, within the same budget.
+ * Within the same budget it holds the row groups from the footers of objects, and arrays that
+ * readers have computed from objects without a summary.
  *
  * Objects are immutable, so entries never become stale. Under memory pressure, arrays are evicted
  * first, then footers, and each kind is evicted in LRU order. The compact representations therefore
@@ -64,6 +65,8 @@ export class SummaryCache {
   /** Coarse summaries have the path of their object and their detail as keys. */
   readonly #coarse: LRUCache<string, CoarseSummary>;
 
+  readonly #computing = new Map<string, Promise<Int32Array>>();
+
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;
     this.#coarse = new LRUCache<string, CoarseSummary>({
@@ -89,6 +92,27 @@ export class SummaryCache {
   keepFooter(path: string, groups: readonly RowGroup[]): void {
     this.#footers.set(path, groups);
     this.#trim();
+  }
+
+  /** Resolves with an array that is computed from an object, once for all concurrent callers. */
+  async computed(
+    { path, name }: { readonly path: string; readonly name: string },
+    compute: () => Promise<Int32Array>,
+  ): Promise<Int32Array> {
+    const key = `${path} computed ${name}`;
+    for (let other = this.#computing.get(key); other; other = this.#computing.get(key)) {
+      // The other caller may fail for a reason of its own, such as a cancellation.
+      const array = await other.catch(() => undefined);
+      if (array !== undefined) return array;
+    }
+    const cached = COUNTS.found(this.#arrays.get(key));
+    if (cached instanceof Int32Array) return cached;
+    const computing = compute().finally(() => this.#computing.delete(key));
+    this.#computing.set(key, computing);
+    const array = await computing;
+    this.#arrays.set(key, array);
+    this.#trim();
+    return array;
   }
 
   /**

@@ -4,6 +4,7 @@ import { MEMORY_SLAB_BYTES } from '../../base/limits/store.ts';
 import { SharedArena } from './arena.ts';
 import { LentChunks } from './lent-chunks.ts';
 import { byteOf, SlabFeed, Slabs, slabOf, UNIT_BYTES } from './slabs.ts';
+import { TileMemory } from './tile-memory.ts';
 
 describe('the arena', () => {
   it('reuses a retired block at once when no snapshot is alive', () => {
@@ -26,6 +27,19 @@ describe('the arena', () => {
     arena.unpin(newer);
     expect(arena.allocate(1000)).toBe(block);
     arena.unpin(later);
+  });
+
+  it('keeps no block of a tile for the snapshots that are older than the tile', () => {
+    const arena = new SharedArena();
+    const older = arena.pin();
+    const tile = new TileMemory(arena);
+    const block = tile.allocate(1000);
+    const newer = arena.pin();
+    tile.retire(block, 1000);
+    expect(arena.limboBytes).toBe(1024);
+    arena.unpin(newer);
+    expect(arena.limboBytes).toBe(0);
+    arena.unpin(older);
   });
 
   it('keeps a chunk only for the snapshots that can have seen it', () => {

@@ -12,7 +12,9 @@
  *   block b               ├──┤               version per snapshot, not one per write
  *
  * This rule applies to chunks, whose addresses a snapshot has copied. A block that readers reach
- * through other blocks is kept for every pin that was set before the block was retired.
+ * through other blocks is kept for every pin that was set after its tile was created and before
+ * the block was retired. A long statement thus keeps nothing of the tiles that come and go while it
+ * runs.
  *
  * Unused memory can be lent to another thread, which fills it with the chunks of a tile
  * (lent-chunks.ts).
@@ -71,10 +73,16 @@ class Reclaimer {
     this.#unseenBy.set(address, this.#lastPin);
   }
 
-  retire(address: Address, sizeClass: number, onRelease: RetiredBlock['onRelease']): void {
+  retire(block: Omit<RetiredBlock, 'afterPin'>, olderPin: number): void {
+    const { address, sizeClass, onRelease } = block;
     const unseenBy = Math.max(0, this.#unseenBy.get(address) ?? 0);
     if (unseenBy > 0) this.#unseenBy.set(address, -unseenBy);
-    this.#keep({ address, sizeClass, onRelease, afterPin: this.#lastPin }, unseenBy);
+    const retired = { address, sizeClass, onRelease, afterPin: this.#lastPin };
+    this.#keep(retired, Math.max(unseenBy, olderPin));
+  }
+
+  get lastPin(): number {
+    return this.#lastPin;
   }
 
   get isPinned(): boolean {
@@ -242,11 +250,19 @@ export class SharedArena {
     this.#blocks.markAsChunk(address);
   }
 
-  /** `bytes` is the size that the block was allocated with. */
-  retire(address: Address, bytes: number): void {
+  /** The number of the newest pin that has been set. */
+  get lastPin(): number {
+    return this.#blocks.lastPin;
+  }
+
+  /**
+   * `bytes` is the size that the block was allocated with. The pins up to `olderPin` are known not
+   * to see it.
+   */
+  retire(address: Address, bytes: number, olderPin = 0): void {
     const sizeClass = classOf(bytes);
     this.#limboUnits += CLASS_UNITS[sizeClass]!;
-    this.#blocks.retire(address, sizeClass, this.#onRelease);
+    this.#blocks.retire({ address, sizeClass, onRelease: this.#onRelease }, olderPin);
   }
 
   /**

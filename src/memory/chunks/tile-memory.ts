@@ -8,12 +8,15 @@ import { type Address, type Slabs, UNIT_BYTES, unitsFor } from './slabs.ts';
 export class TileMemory implements ChunkMemory, IndexMemory {
   readonly slabs: Slabs;
   readonly #arena: SharedArena;
+  /** The newest pin that is older than the tile, and so sees none of its blocks. */
+  readonly #olderPin: number;
   #units = 0;
   #chargedBytes = 0;
   #isClosed = false;
 
   constructor(arena: SharedArena) {
     this.#arena = arena;
+    this.#olderPin = arena.lastPin;
     this.slabs = arena.slabs;
   }
 
@@ -40,7 +43,7 @@ export class TileMemory implements ChunkMemory, IndexMemory {
 
   retire(address: Address, bytes: number): void {
     this.#units -= unitsFor(bytes);
-    this.#arena.retire(address, bytes);
+    this.#arena.retire(address, bytes, this.#olderPin);
   }
 
   isSeen(address: Address): boolean {

@@ -48,6 +48,10 @@ export class CacheSpace {
     return this.#pressure === 'high' ? bytesMax : 0;
   }
 
+  get pressure(): MemoryPressure {
+    return this.#pressure;
+  }
+
   get bytes(): number {
     return this.#entries.calculatedSize;
   }

@@ -6,9 +6,9 @@
  *                                                               └► decoded ──► outcome of each row
  *
  * A backfill that fills a gap or arrives host by host reads only summaries. Resending stored data
- * decodes each object once, because it then stays in the object cache for a while. Of an object
- * that is too large for the cache, or that would have to be downloaded for a few rows, a check
- * decodes only the rows around its own.
+ * decodes each object once, because it then stays in the object cache for a while. If the cache has
+ * no room for an object, or if it would have to be downloaded for a few rows, a check decodes only
+ * the rows around its own.
  */
 
 import type { GenerationId, TileId } from '../../base/brand.ts';
@@ -28,11 +28,12 @@ import {
 } from '../../memory/api.ts';
 import {
   chunkBytes,
+  type DecodableObject,
   decodableObject,
   measuresOf,
   type Points,
   RunFailure,
-  seriesKeyOf,
+  seriesHashOf,
 } from '../../operators/api.ts';
 import type { TileObject } from '../../tiles/api.ts';
 import { canHold } from '../../tiles/api.ts';
@@ -74,6 +75,13 @@ interface Sources {
   readonly active: GenerationId;
 }
 
+interface ObjectCheck {
+  readonly object: TileObject;
+  readonly decodable: DecodableObject;
+  /** The indexes of the rows that may conflict with a row of the object. */
+  readonly candidates: readonly number[];
+}
+
 export class EarlierRows {
   readonly #options: EarlierRowsOptions;
 
@@ -99,7 +107,7 @@ export class EarlierRows {
     sources: Sources,
     claim: ReadClaim,
   ): Promise<readonly RowOutcome[]> {
-    const { memory } = this.#options;
+    const { memory, magnetic } = this.#options;
     const outcomes: RowOutcome[] = rows.map(() => undefined);
     const times = rows.map(({ batch, row }) => batch.time.i64[row]!);
     const objects = mayHaveRows({ rows, times }, sources.objects);
@@ -108,10 +116,21 @@ export class EarlierRows {
         this.#conflictCandidates({ rows, times }, object, { tile: sources.tile, claim }),
       ),
     );
-    for (const [at, object] of objects.entries()) {
-      const check = { rows, met: found[at]!, outcomes, table: sources.table, claim };
-      if (check.met.length > 0) await this.#checkAgainstObject(object, check);
-    }
+    const { table } = sources;
+    const hasLocks = rows.some(({ batch }) => batch.lockedLoads !== undefined);
+    const columns = hasLocks ? [...measuresOf(table), LOAD_COLUMN] : measuresOf(table);
+    const checks = objects.flatMap((object, at): ObjectCheck | [] => {
+      const candidates = found[at]!;
+      if (candidates.length === 0) return [];
+      return {
+        object,
+        candidates,
+        decodable: decodableObject(object, { table, magnetic, columns }),
+      };
+    });
+    const needed = checks.map(({ decodable }) => decodable);
+    for (const check of checks)
+      await this.#checkAgainstObject(check, { rows, outcomes, needed, claim });
     for (const generation of sources.generations) {
       // Wait for writes that are still in flight to the frozen generation.
       await memory.freeze(generation);
@@ -144,22 +163,21 @@ export class EarlierRows {
   }
 
   async #checkAgainstObject(
-    object: TileObject,
+    { object, decodable, candidates }: ObjectCheck,
     check: {
       readonly rows: readonly CheckedRow[];
-      readonly met: readonly number[];
       readonly outcomes: RowOutcome[];
-      readonly table: TableEntry;
+      /** All objects that the rows are compared with. */
+      readonly needed: readonly DecodableObject[];
       readonly claim: ReadClaim;
     },
   ): Promise<void> {
     const { magnetic, objectCache, onFailed } = this.#options;
-    const { rows, met: candidates, outcomes, table, claim } = check;
-    const hasLocks = rows.some(({ batch }) => batch.lockedLoads !== undefined);
-    const columns = hasLocks ? [...measuresOf(table), LOAD_COLUMN] : measuresOf(table);
-    const decodable = decodableObject(object, { table, magnetic, columns });
+    const { rows, outcomes, needed, claim } = check;
     const textBytes = object.largeColumns === undefined ? 0 : object.bytes * TEXT_GROWTH;
-    const fits = chunkBytes(decodable.resident) + textBytes <= objectCache.bytesMax;
+    const fits =
+      chunkBytes(decodable.resident) + textBytes <= objectCache.bytesMax &&
+      objectCache.hasRoomFor(decodable, needed);
     const compare = (tile: RemoteTile): void => {
       for (const at of candidates) outcomes[at] = worse(outcomes[at], tile.outcomeOf(rows[at]!));
     };
@@ -182,9 +200,9 @@ export class EarlierRows {
 }
 
 function pointsOf(rows: readonly CheckedRow[]): Points {
-  const points = new Map<string, bigint[]>();
+  const points = new Map<number, bigint[]>();
   for (const { series, batch, row } of rows) {
-    const key = seriesKeyOf(series);
+    const key = seriesHashOf(series);
     if (!points.has(key)) points.set(key, []);
     points.get(key)!.push(batch.time.i64[row]!);
   }

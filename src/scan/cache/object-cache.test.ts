@@ -14,12 +14,13 @@ import type { RowBounds } from '../../base/types.ts';
 import { type Engine, openEngine } from '../../engine/api.ts';
 import { systemTimers } from '../../host/timers.ts';
 import { type MagneticStore, objectLayout } from '../../magnetic/api.ts';
-import { TileReader, type TileSnapshot, WriteBatch } from '../../memory/api.ts';
+import { type RemoteTile, TileReader, type TileSnapshot, WriteBatch } from '../../memory/api.ts';
 import {
   type CachedObject,
   cachedBytes,
   type DecodableObject,
   decodableObject,
+  seriesHashOf,
 } from '../../operators/api.ts';
 import { hotScan, scanRelation } from '../../query/physical/choose/table-relation.ts';
 import { openRows } from '../execute/open-tiles.ts';
@@ -178,6 +179,43 @@ async function bytesInCache(object: DecodableObject): Promise<number> {
 function releaseAll(snapshots: readonly TileSnapshot[]): void {
   for (const snapshot of snapshots) snapshot.release();
 }
+
+describe('the rows that a write may conflict with', () => {
+  it('are decoded without other series, and without borrowing slabs', async () => {
+    const object = (await sealed())('d', 'b', 'v', 'o', 't');
+    const id = assertDefined(world.table().schema.dimensionId('host'), 'the dimension');
+    const series = { measureName: 'm', dimensions: [{ id, name: 'host', value: 'host-3' }] };
+    const points = new Map([[seriesHashOf(series), [BigInt(START_MS - 3_597_000) * 1_000_000n]]]);
+    const expected = texts(world.rows()).filter((row) => /host=host-3\b/.test(row));
+    expect(expected).toHaveLength(1);
+    const { reservedBytes } = world.memory.usage();
+    const objectCache = newResidents();
+    const compare = (tile: RemoteTile) => {
+      const snapshot = tile.snapshot(EVERYTHING);
+      expect(textsOf(snapshot)).toEqual(expected);
+      snapshot.release();
+    };
+    await Promise.all(
+      Array.from({ length: 16 }, () => objectCache.readPoints(object, points, compare, {})),
+    );
+    expect(world.memory.usage().reservedBytes).toBe(reservedBytes);
+  });
+
+  it('are read from a whole object only if it fits beside the others that are needed', async () => {
+    const [one, other] = [(await sealed())('d'), (await sealed())('d')];
+    const objectCache = newResidents(cachedBytes(one.resident) * 1.5);
+    expect(objectCache.hasRoomFor(one, [one])).toBe(true);
+    expect(objectCache.hasRoomFor(one, [one, other])).toBe(false);
+    const sparse = { ...one, resident: { ...one.resident, series: ROWS } };
+    expect(objectCache.hasRoomFor(sparse, [sparse])).toBe(false);
+
+    const reading = objectCache.read(one, () => {});
+    expect(objectCache.hasRoomFor(one, [one])).toBe(true);
+    expect(objectCache.hasRoomFor(other, [other])).toBe(false);
+    await reading;
+    expect(objectCache.hasRoomFor(other, [other])).toBe(true);
+  });
+});
 
 describe('an object that is opened', () => {
   it('has the rows of the hot tile that it was made of', async () => {

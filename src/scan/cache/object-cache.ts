@@ -16,6 +16,7 @@
  */
 
 import { LRUCache } from 'lru-cache';
+import { SerialQueue } from '../../base/concurrency/serial-queue.ts';
 import { OBJECT_CACHE_USES_MIN, OBJECTS_COUNTED_MAX } from '../../base/limits/query.ts';
 import { MEMORY_SLAB_BYTES } from '../../base/limits/store.ts';
 import { sumOf } from '../../base/numbers/arithmetic.ts';
@@ -35,6 +36,7 @@ import {
   chunkBytes,
   type DecodableObject,
   type DecodedObject,
+  decodingBytes,
   type ObjectPart,
   type Points,
   seriesParts,
@@ -87,8 +89,11 @@ export class ObjectCache {
   readonly #growth = new LRUCache<string, number>({ max: OBJECTS_COUNTED_MAX });
   readonly #queue: LoadQueue<DecodableObject>;
   readonly #decoding = new Map<string, Promise<void>>();
+  /** The memory that these need at their peak, including the spare slab that each one borrows. */
+  #decodingBytes = 0;
   /** Paths of objects that were forgotten while they were being decoded. */
   readonly #forgotten = new Set<string>();
+  readonly #pointReads = new SerialQueue();
   readonly #background = new Requester('background');
 
   constructor(options: ObjectCacheOptions) {
@@ -273,21 +278,43 @@ export class ObjectCache {
     else await this.#decode(object, use, claim);
   }
 
-  /** Like `read`, but decodes only the rows around the points, and caches nothing. */
-  async readPoints(
+  /**
+   * Whether `read` can take the object now without exceeding the budget. Its caller needs all of
+   * `needed`, which must fit in the cache together, because they would otherwise evict each other.
+   */
+  hasRoomFor({ resident }: DecodableObject, needed: readonly DecodableObject[]): boolean {
+    if (this.#decoding.has(resident.path) || this.#find(resident) !== undefined) return true;
+    return (
+      this.#bytesOfAll(needed.map((each) => each.resident)) <= this.bytesMax &&
+      this.#decodingBytes + this.#peakBytesOf(resident) <= this.bytesMax
+    );
+  }
+
+  #peakBytesOf(object: CachedObject): number {
+    return Math.max(decodingBytes(object), this.#bytesOf(object));
+  }
+
+  /**
+   * Like `read`, but decodes only the rows around the points, and caches nothing. Each such read
+   * has buffers for whole row groups, so they take turns while the process is short of memory.
+   */
+  readPoints(
     { file, resident }: DecodableObject,
     points: Points,
     use: (tile: RemoteTile) => void,
     claim: ReadClaim,
   ): Promise<void> {
-    const part: ObjectPart = { ...resident, points };
-    const image = await this.#decoded({ file, resident: part }, { bytes: 0, fields: [], claim });
-    const tile = await this.#options.memory.adoptImage(image);
-    try {
-      use(tile);
-    } finally {
-      tile.drop();
-    }
+    const read = async (): Promise<void> => {
+      const part: ObjectPart = { ...resident, points };
+      const image = await this.#decoded({ file, resident: part }, { bytes: 0, fields: [], claim });
+      const tile = await this.#options.memory.adoptImage(image);
+      try {
+        use(tile);
+      } finally {
+        tile.drop();
+      }
+    };
+    return this.#space.pressure === 'normal' ? read() : this.#pointReads.run(read);
   }
 
   /** Calls `onTile` before the tile can be evicted. */
@@ -297,6 +324,9 @@ export class ObjectCache {
     claim: ReadClaim,
   ): Promise<void> {
     const { path } = object.resident;
+    const reservedBytes =
+      Math.ceil(Math.min(this.#peakBytesOf(object.resident), this.bytesMax)) + MEMORY_SLAB_BYTES;
+    this.#decodingBytes += reservedBytes;
     const decoding = this.#load(object, onTile, claim);
     this.#decoding.set(path, decoding);
     try {
@@ -305,6 +335,7 @@ export class ObjectCache {
       // The file of a forgotten object may be gone already.
       if (!this.#forgotten.has(path)) throw error;
     } finally {
+      this.#decodingBytes -= reservedBytes;
       this.#decoding.delete(path);
       this.#forgotten.delete(path);
     }
@@ -333,7 +364,8 @@ export class ObjectCache {
   }
 
   /**
-   * `fields` are fetched before a worker is taken, and `bytes` is the expected size of the rows.
+   * `fields` are fetched before a worker is taken. `bytes` is the expected size of the rows, or 0
+   * if they are too few to be built in lent memory.
    */
   #decoded(
     object: DecodableObject,
@@ -342,7 +374,7 @@ export class ObjectCache {
     const { decode, memory, magnetic } = this.#options;
     const read = { object: object.file, parts: seriesParts(object.resident, fields) };
     return magnetic.withFiles([read], claim, async (pinObject) => {
-      const lent = memory.lend(bytes * LENT_SHARE + MEMORY_SLAB_BYTES);
+      const lent = memory.lend(bytes === 0 ? 0 : bytes * LENT_SHARE + MEMORY_SLAB_BYTES);
       let image: TileImage | undefined;
       try {
         image = await decode(object, lent, pinObject);

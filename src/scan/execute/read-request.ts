@@ -4,7 +4,7 @@ import type { TileImage } from '../../memory/api.ts';
 import type { DecodeRequest, Fragment, FragmentResult } from '../../operators/api.ts';
 import { decodeObject } from '../read/decode-object.ts';
 import { type ColumnImage, type PackRequest, packColumn } from '../read/packed/pack-column.ts';
-import type { ReadingThread } from '../read/read-context.ts';
+import { filesOf, type ReadingThread } from '../read/read-context.ts';
 import { type LastRowsRequest, readLastRows } from '../read/read-last-rows.ts';
 import { runFragment, tileOf } from './execute.ts';
 import type { RunContext } from './meters.ts';
@@ -28,7 +28,8 @@ export async function serveRead(
     case 'decode': {
       const memory = { slabs: thread.slabs, lent: request.lent };
       const { signal, fetch } = context;
-      return resultOf(await decodeObject(request.object, { memory, signal, fetch }));
+      const { summaries } = filesOf(thread, context);
+      return resultOf(await decodeObject(request.object, { memory, signal, fetch, summaries }));
     }
     case 'last-rows': {
       const image = await readLastRows(request, thread, context);

@@ -20,12 +20,15 @@ import {
   keyColumnsOf,
   ObjectReader,
   type ObjectSummary,
+  readKeyAt,
   readSeries,
   readSummary,
   type SeriesTexts,
+  SummaryCache,
   seriesStarts,
 } from '../../magnetic/api.ts';
 import {
+  imageOf,
   LentChunks,
   type LentMemory,
   type SealedColumn,
@@ -34,20 +37,22 @@ import {
   type Slabs,
   sealedBytes,
   type TileImage,
+  TileReader,
 } from '../../memory/api.ts';
 import {
   type CachedObject,
   cachedBytes,
   keyFields,
+  keyHashOf,
   type ObjectPart,
   type ObjectSplit,
   type Points,
   RunFailure,
   requestedSeriesFilters,
   type SeriesFilter,
-  seriesKeyOf,
   tileFields,
 } from '../../operators/api.ts';
+import { MEASURE_NAME_ID } from '../../tiles/api.ts';
 import { passingCells } from '../kernel/groups/summed-groups.ts';
 import {
   type RowPositionRange,
@@ -73,19 +78,13 @@ export async function decodeObject(
   object: ObjectPart,
   { memory, ...options }: DecodeOptions = {},
 ): Promise<TileImage> {
+  if (object.points !== undefined) return await decodePoints(object, object.points, options);
   const { rows } = object.base ?? object;
   const summary = await readSummary(object.base ?? object, KEYS_ONLY, options);
-  const allSeries = async () =>
-    summary
-      ? summedSeries(summary, object, rowsBySeries(summary))
-      : await seriesOf(object, options);
-  const { points } = object;
-  const extract =
-    points === undefined
-      ? { series: await allSeries(), stretches: [{ from: 0, until: rows }] }
-      : summary
-        ? cellsWith(points, summary, object)
-        : seriesWith(points, await allSeries());
+  const all = summary
+    ? summedSeries(summary, object, rowsBySeries(summary))
+    : await seriesOf(object, options);
+  const extract = { series: all, stretches: [{ from: 0, until: rows }] };
   const { series, stretches } = await withoutDeletedRows(extract, object, options);
   const lent = memory && new LentChunks(memory.slabs, memory.lent);
   const fitsLentMemory = lent?.hasCapacity(sealedBytes(object.columns, series));
@@ -95,40 +94,80 @@ export async function decodeObject(
   return tile.image();
 }
 
+/**
+ * Decodes the rows around the points. Many writes may do this at once, so it builds only their
+ * series, and returns an image that is no larger than their rows.
+ */
+async function decodePoints(
+  object: CachedObject,
+  points: Points,
+  options: Reading,
+): Promise<TileImage> {
+  const { summaries = new SummaryCache(0), fetch } = options;
+  const cells = await summaries.read(object.base ?? object, { columns: [], fetch }, (summary) => {
+    return summary && cellsWith(points, summary, object);
+  });
+  const extract =
+    cells ?? (await seriesInKeys(object, seriesWith(points, object, summaries), options))!;
+  const { series, stretches } = await withoutDeletedRows(extract, object, options);
+  const bytes = cachedBytes({ rows: sumOf(series, ({ rows }) => rows), columns: object.columns });
+  const tile = new SealedTile(object.table, object.columns, { bytes });
+  tile.begin(series);
+  await fillTile(tile, object, { ...options, stretches, hasVersions: true });
+  const opened = tile.open(ALL_TIMES);
+  try {
+    return imageOf(new TileReader(opened.slabs, opened.tile));
+  } finally {
+    opened.drop();
+  }
+}
+
 /** Returns the rows of the summary cells that may have one of the points. */
 function cellsWith(points: Points, summary: ObjectSummary, object: CachedObject): SeriesRanges {
-  const { series, spans, rows, spanNanos } = summary;
+  const { series, spans, rows, spanNanos, dimensions, measureNames } = summary;
   const spansOf = (times: readonly bigint[]) =>
     new Set(times.map((time) => Number(floorDiv(time, spanNanos))));
-  const spansByKey = new Map([...points].map(([key, times]) => [key, spansOf(times)]));
-  const all = rowsBySeries(summary);
-  const definitions = summedSeries(summary, object, all);
-  const needed = new Map(
-    [...all.keys()].map((id, at) => [id, spansByKey.get(seriesKeyOf(definitions[at]!.definition))]),
-  );
+  const spansByHash = new Map([...points].map(([hash, times]) => [hash, spansOf(times)]));
+  const hashes = new Int32Array(measureNames.codes.length);
+  for (const [id, { codes, texts }] of [[MEASURE_NAME_ID, measureNames] as const, ...dimensions]) {
+    const ofTexts = texts.map((text) => keyHashOf(id, text));
+    for (let at = 0; at < codes.length; at++)
+      if (codes[at]! >= 0) hashes[at]! += ofTexts[codes[at]!]!;
+  }
   const stretches: RowPositionRange[] = [];
   const counts = new Map<number, number>();
   for (let cell = 0, from = 0; cell < series.length; from += rows[cell++]!) {
-    if (!needed.get(series[cell]!)?.has(spans[cell]!)) continue;
+    if (!spansByHash.get(hashes[series[cell]!]!)?.has(spans[cell]!)) continue;
     stretches.push({ from, until: from + rows[cell]! });
     add(counts, series[cell]!, rows[cell]!);
   }
   return { series: summedSeries(summary, object, counts), stretches };
 }
 
-/** Returns all rows of the series that have points. */
-function seriesWith(points: Points, all: readonly SealedSeries[]): SeriesRanges {
-  const series: SealedSeries[] = [];
-  const stretches: RowPositionRange[] = [];
-  let from = 0;
-  for (const each of all) {
-    if (points.has(seriesKeyOf(each.definition))) {
-      series.push(each);
-      stretches.push({ from, until: from + each.rows });
-    }
-    from += each.rows;
-  }
-  return { series, stretches };
+/**
+ * Chooses the series that may have one of the points. A large upsert does this for each of its
+ * batches, so what is computed from all series of the object is cached.
+ */
+function seriesWith(points: Points, object: CachedObject, cache: SummaryCache): ChooseSeries {
+  const { path } = object.base ?? object;
+  const keys = keyColumnsOf(object.dimensions.map(({ id }) => id));
+  return async (file) => {
+    const starts = await cache.computed({ path, name: 'starts' }, () => seriesStarts(file, keys));
+    const hashes = await cache.computed({ path, name: 'hashes' }, async () => {
+      const positions = starts.subarray(0, -1);
+      const sums = new Int32Array(positions.length);
+      for (const key of keys) {
+        const id = key.kind === 'dimension' ? key.dimensionId : MEASURE_NAME_ID;
+        await readKeyAt(file, { key, positions }, (at, text) => {
+          sums[at]! += keyHashOf(id, text);
+        });
+      }
+      return sums;
+    });
+    const chosen: number[] = [];
+    for (let at = 0; at < hashes.length; at++) if (points.has(hashes[at]!)) chosen.push(at);
+    return { starts, chosen: Int32Array.from(chosen) };
+  };
 }
 
 function rowsBySeries({ series, rows }: ObjectSummary): ReadonlyMap<number, number> {
@@ -183,32 +222,47 @@ async function seriesOf(
   object: CachedObject,
   access: FileAccess,
 ): Promise<readonly SealedSeries[]> {
-  return (await seriesInKeys(object, { filters: [], seriesMax: Infinity }, access))!.series;
+  return (await seriesInKeys(object, seriesPassing(object, [], Infinity), access))!.series;
 }
 
 /**
- * Reads the series of an object that has no summary from its key columns, without those that fail
- * the filters. Resolves with undefined if more than `seriesMax` are left.
+ * Resolves with the result of seriesStarts() and the ascending numbers of the series to read, or
+ * with undefined to give up.
  */
+type ChooseSeries = (
+  file: ObjectReader,
+) => Promise<{ readonly starts: Int32Array; readonly chosen: Int32Array } | undefined>;
+
+/** Chooses the series that may pass all filters, unless they are more than `seriesMax`. */
+function seriesPassing(
+  { dimensions }: CachedObject,
+  filters: readonly SeriesFilter[],
+  seriesMax: number,
+): ChooseSeries {
+  return async (file) => {
+    const starts = await seriesStarts(file, keyColumnsOf(dimensions.map(({ id }) => id)));
+    let chosen = starts.subarray(1).map((_, series) => series);
+    for (const filter of filters) {
+      const positions = chosen.map((series) => starts[series]!);
+      const passes = await mayPass(filter, file, positions);
+      chosen = chosen.filter((_, at) => passes[at] === 1);
+    }
+    return chosen.length > seriesMax ? undefined : { starts, chosen };
+  };
+}
+
+/** Reads the chosen series of an object that has no summary from its key columns. */
 function seriesInKeys(
   object: CachedObject,
-  { filters, seriesMax }: { readonly filters: readonly SeriesFilter[]; readonly seriesMax: number },
+  choose: ChooseSeries,
   access: FileAccess,
 ): Promise<SeriesRanges | undefined> {
   const names = new Map(object.dimensions.map(({ id, name }) => [id, name]));
   const ids = [...names.keys()];
   const read = async (file: ObjectReader): Promise<SeriesRanges | undefined> => {
-    const starts = await seriesStarts(file, keyColumnsOf(ids));
-    let chosen = starts.subarray(1).map((_, series) => series);
-    for (const filter of filters) {
-      const passes = await mayPass(
-        filter,
-        file,
-        chosen.map((series) => starts[series]!),
-      );
-      chosen = chosen.filter((_, at) => passes[at] === 1);
-    }
-    if (chosen.length > seriesMax) return undefined;
+    const choice = await choose(file);
+    if (choice === undefined) return undefined;
+    const { starts, chosen } = choice;
     const found = await readSeries(file, ids, starts, chosen);
     const series = found.map(({ dimensions: values, measureName, rows }) => {
       const named = values.map(({ id, value }) => ({ id, name: names.get(id)!, value }));
@@ -328,7 +382,8 @@ export async function locateSeries(
     return { stretches, series: summedSeries(summary, object, rows) };
   });
   const filters = [...requestedSeriesFilters(request), ...seriesFilters];
-  const extract = found ?? (await seriesInKeys(object, { filters, seriesMax }, files));
+  const extract =
+    found ?? (await seriesInKeys(object, seriesPassing(object, filters, seriesMax), files));
   return extract && (await withoutDeletedRows(extract, object, files));
 }
 
