@@ -79,6 +79,13 @@ groups:
         annotations:
           summary: "A materialized view on {{ $labels.instance }} has not been refreshed for 10 minutes, so its source's rows may not expire"
           runbook: docs/guides/runbooks.md#background-work-behind
+      - alert: TesseraRollbackFailing
+        expr: tessera_rollbacks_failing > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "A failed statement cannot be rolled back on {{ $labels.instance }}, so its rows stay locked"
+          runbook: docs/guides/runbooks.md#rollback-failing
       - alert: TesseraViewFailing
         expr: tessera_views_failing > 0
         for: 10m

@@ -54,12 +54,21 @@ export const METRIC_MODULES = [
     make: (m, registry) => m.tileTaskMetrics(registry, () => ({})),
   },
   {
+    module: 'transactions/metrics',
+    title: 'Transactions',
+    make: (m, registry) => m.transactionMetrics(registry, () => 0),
+  },
+  {
+    module: 'views/metrics',
+    title: 'Materialized views',
+    make: (m, registry) => m.viewMetrics(registry, () => ({ views: 0, waitedMs: 0 })),
+  },
+  {
     module: 'jobs/metrics',
-    title: 'Scheduled queries, views and batch loads',
+    title: 'Scheduled queries and batch loads',
     make: (m, registry) => {
       m.scheduledRunCounter(registry);
       m.scheduleBacklogGauges(registry, () => ({ queries: 0, waitedMs: 0 }));
-      m.viewMetrics(registry, () => ({ views: 0, waitedMs: 0 }));
       m.batchLoadCounter(registry);
       m.notificationCounter(registry);
     },

@@ -1,5 +1,6 @@
 /** Public interface of the access module: authentication, authorization and the audit log. */
 
+export type { AuditEvent } from './audit-log.ts';
 export { AuditLog } from './audit-log.ts';
 export { accountOwner, Callers, type SigningKey } from './callers.ts';
 export { IamError } from './iam-error.ts';

@@ -63,6 +63,7 @@ export {
   restoreObjects,
 } from './restore/restore.ts';
 export { type RestorePoint, restorePointOf } from './restore/restore-point.ts';
+export { TableRestores } from './restore/table-restores.ts';
 export { type UploadedTable, uploadTable } from './restore/table-upload.ts';
 export type { BackupMetrics, BackupStatus } from './status.ts';
 export { forgetTimeline } from './upkeep/forget.ts';

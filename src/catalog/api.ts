@@ -110,6 +110,7 @@ export {
 } from './log/compatibility.ts';
 export { type CatalogMetadata, operationsOfEntry } from './log/operation-log.ts';
 export { missingTable } from './missing.ts';
+export type { TransactionEnded } from './operations.ts';
 export {
   batchOf,
   type Commit,
@@ -159,6 +160,7 @@ export { type RecordShape, SchemaBuilder } from './tables/schema-builder.ts';
 export {
   ATTRIBUTE_COLUMN_FIRST,
   type Attribute,
+  columnsOf,
   SCALAR_TYPES,
   type ScalarType,
   type SchemaColumn,

@@ -18,6 +18,11 @@ export { chargeSeries, dimensionsError, Series, SeriesForm } from './batch/serie
 export type { CheckedRow, EarlierRows, EarlierSources } from './conflict-checker.ts';
 export type { OtherOwners, RecordsLeft, ShardRows } from './ingest.ts';
 export { Ingest, type IngestOptions } from './ingest.ts';
+export { LoadStopped } from './loads/load-stopped.ts';
+export { loadWriter } from './loads/load-writer.ts';
+export { MeasureShapes, ShapeNode } from './loads/measure-shapes.ts';
+export type { TypedRecord } from './loads/typed-records.ts';
+export { addRecord, RecentSeries } from './loads/typed-records.ts';
 export { invalidValue, readValue } from './read-value.ts';
 export { RecordChecker } from './record-checker.ts';
 export type {

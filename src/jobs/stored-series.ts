@@ -6,18 +6,18 @@
  * over all of them would mostly produce NULLs, so each query reads only some measure names, and the
  * dimensions that these have.
  */
+
 import type { CreatorOf } from '../base/caller.ts';
 import { markersOf } from '../base/rows/metric-names.ts';
 import { quotedName, quotedText } from '../base/text/sql-quotes.ts';
 import { floorMs } from '../base/time/ms-ranges.ts';
 import { type Catalog, shownColumns, type TableEntry } from '../catalog/api.ts';
 import type { StoredSeries } from '../ingest/api.ts';
-import { inRange, type QueryService, qualifiedName } from '../query/execute/api.ts';
-import { pagesOf } from './server-step.ts';
+import { inRange, type QueryEngine, qualifiedName } from '../query/execute/api.ts';
 
 interface Deps {
   readonly catalog: Catalog;
-  readonly queries: QueryService;
+  readonly engine: Pick<QueryEngine, 'rows'>;
   readonly creatorOf: CreatorOf;
 }
 
@@ -33,7 +33,7 @@ const DIMENSIONS_PER_QUERY = 32;
 const MEASURE_NAMES_PER_QUERY = 500;
 
 export async function* storedSeries(
-  { catalog, queries, creatorOf }: Deps,
+  { catalog, engine, creatorOf }: Deps,
   table: TableEntry,
   sinceMs: number,
 ): AsyncGenerator<readonly StoredSeries[]> {
@@ -49,7 +49,7 @@ export async function* storedSeries(
     if (entry === undefined) continue;
     for (const selection of selectionsOf(entry)) {
       const { sql, names } = queryOf(entry, selection, sinceMs);
-      for await (const rows of pagesOf(queries, { sql, caller, signal })) {
+      for await (const rows of engine.rows({ sql, caller, signal })) {
         yield rows.map(([last, measureName, ...values]) => ({
           measureName: measureName as string,
           dimensions: names.flatMap((name, at) =>

@@ -32,8 +32,12 @@ export const CRASH_POINTS = [
   'change: written',
   /** An object's replacement is stored, but no tile references it yet. */
   'change: put',
+  /** A part of a large change is in the metadata log, but not its commit. */
+  'change: staged',
   /** All tiles have the new objects. */
   'change: recorded',
+  /** The rows of an aborted transaction are removed from some of its times. */
+  'rollback: part',
 ] as const;
 
 export type CrashPoint = (typeof CRASH_POINTS)[number];

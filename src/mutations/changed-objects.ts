@@ -33,18 +33,14 @@ import {
   objectsRelation,
   type RowSelector,
 } from '../magnetic/api.ts';
-import {
-  type FileOfRows,
-  keyCollision,
-  type Precondition,
-  type RowsChange,
-  type SelectedRows,
-  sharedKeyQuery,
-} from '../query/execute/api.ts';
+import type { TileScheduler } from '../maintenance/api.ts';
 import { type TileObject, thinned } from '../tiles/api.ts';
+import type { RowsChange } from './change-rows.ts';
 import { splitTileError, validateDimensions } from './dimension-validation.ts';
 import { hasReplacedRows, type StepInput, type StepOutcome } from './mutation-steps.ts';
-import type { TileScheduler } from '../maintenance/scheduler/tile-scheduler.ts';
+import type { Precondition } from './plan/plan-mutation.ts';
+import { keyCollision, sharedKeyQuery } from './plan/plan-mutation.ts';
+import type { FileOfRows, SelectedRows } from './plan/selected-rows.ts';
 import { validateUpdate } from './update-validation.ts';
 
 export interface ChangedObjectsOptions {
@@ -113,7 +109,7 @@ export class ChangedObjects {
       await this.#options.catalog.extendSchema(id, additions);
     }
     const dimensionId = this.#table().schema.dimensionId(SLOT_DIMENSION);
-    const statement = isAppendOnly ? this.#change.queryId : undefined;
+    const statement = isAppendOnly ? this.#change.transaction : undefined;
     return dimensionId === undefined ? step : step.withSlots({ dimensionId, statement });
   }
 

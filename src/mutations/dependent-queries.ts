@@ -1,8 +1,9 @@
 /** Finds the scheduled queries that a change of a table would break, possibly unnoticed. */
+
 import { ServiceError, validation } from '../base/errors.ts';
 import type { AccountState, ScheduledQueryEntry } from '../catalog/api.ts';
-import { validateStatement } from '../query/execute/api.ts';
-import { bindParameter } from '../query/parse/api.ts';
+import { bindParameter, parseStatement } from '../query/parse/api.ts';
+import { analysed } from '../query/resolve/api.ts';
 
 interface Alteration {
   readonly before: AccountState;
@@ -50,7 +51,7 @@ function isQueryValid(
   if (!definition.queryString.includes(table)) return true;
   try {
     const sql = bindParameter(definition.queryString, 'scheduled_runtime', 'now()');
-    validateStatement(sql, { catalog: { state }, caller: UNRESTRICTED_CALLER });
+    analysed(parseStatement(sql), { state, caller: UNRESTRICTED_CALLER });
     return true;
   } catch (error) {
     if (error instanceof ServiceError) return false;

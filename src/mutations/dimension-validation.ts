@@ -1,13 +1,15 @@
 /**
  * Validates the dimensions that an UPDATE would give rows of one object, by the rules of a write.
  */
+
 import { assertDefined } from '../base/assert.ts';
 import { type ServiceError, validation } from '../base/errors.ts';
 import { LABEL_BYTES_MAX } from '../base/limits/write.ts';
 import { SLOT_DIMENSION } from '../base/rows/names.ts';
 import { type SchemaAdditions, type TableEntry, utf8Length } from '../catalog/api.ts';
 import { objectColumn, objectsRelation } from '../magnetic/api.ts';
-import type { FileOfRows, RowsChange, SelectedRows } from '../query/execute/api.ts';
+import type { RowsChange } from './change-rows.ts';
+import type { FileOfRows, SelectedRows } from './plan/selected-rows.ts';
 
 interface MovedRows {
   readonly table: TableEntry;

@@ -22,7 +22,6 @@ import {
   type OpenInsert,
   type TileDifference,
 } from '../catalog/api.ts';
-import type { MutationStep, RowsChange } from '../query/execute/api.ts';
 import { prunedEntries, prunedTiles, replacedRowsOf } from '../scan/api.ts';
 import {
   canHold,
@@ -35,6 +34,8 @@ import {
   type Visibility,
   WHOLE_PLANE,
 } from '../tiles/api.ts';
+import type { RowsChange } from './change-rows.ts';
+import type { MutationStep } from './plan/plan-mutation.ts';
 
 /** An object that may contain rows matched by a step. */
 export interface StepInput {

@@ -1,12 +1,13 @@
 /** Seals the hot rows that a mutation may affect, because it changes only objects. */
+
 import type { GenerationId, TileId } from '../base/brand.ts';
 import type { Catalog, CatalogState, TileOperation } from '../catalog/api.ts';
 import type { Timers } from '../host/timers.ts';
-import type { TileScheduler } from '../maintenance/scheduler/tile-scheduler.ts';
+import type { TileScheduler } from '../maintenance/api.ts';
 import type { MemoryStore } from '../memory/api.ts';
-import type { RowsChange } from '../query/execute/api.ts';
 import { prunedEntries } from '../scan/api.ts';
 import { generationsOf, type Tile } from '../tiles/api.ts';
+import type { RowsChange } from './change-rows.ts';
 import { movesRows } from './mutation-steps.ts';
 
 interface SealingDeps {

@@ -1,13 +1,12 @@
 /**
  * Prepares the part of a mutation that concerns one table. It computes the outcome of each object
- * that may match (mutation-steps.ts, changed-objects.ts), and builds the record for any later state
- * that has no other such objects. row-changes.ts commits it.
+ * that may match (mutation-steps.ts, changed-objects.ts), and builds the commit for any later
+ * state that has no other such objects. transactions/commit-changes.ts records it.
  */
+
 import { assertDefined } from '../base/assert.ts';
 import type { LogIndex, TileId } from '../base/brand.ts';
 import { RowsLocked, ServiceError, validation } from '../base/errors.ts';
-import { MUTATION_MANIFESTS_MAX } from '../base/limits/manifests.ts';
-import { CHANGE_BYTES_MAX } from '../base/limits/write.ts';
 import { type MsRange, msRangeOf } from '../base/time/ms-ranges.ts';
 import {
   ATTRIBUTE_COLUMN_FIRST,
@@ -28,15 +27,14 @@ import type { Timers } from '../host/timers.ts';
 import type { MagneticSnapshot } from '../magnetic/api.ts';
 import type { MemoryStore } from '../memory/api.ts';
 import { RunFailure } from '../operators/api.ts';
-import { type MutationResult, measureInUse, type RowsChange } from '../query/execute/api.ts';
 import {
   canHold,
   generationsOf,
   type LoadedManifests,
   type Manifest,
   type TileObject,
-  tileObjectToJson,
 } from '../tiles/api.ts';
+import type { RowsChange } from './change-rows.ts';
 import { ChangedObjects, type ChangedObjectsOptions } from './changed-objects.ts';
 import {
   differenceOf,
@@ -46,9 +44,10 @@ import {
   type StepOutcome,
   tilesOf,
 } from './mutation-steps.ts';
+import { measureInUse } from './plan/plan-mutation.ts';
+import { checkReplacement, withReplacement } from './replacement.ts';
 import { hasHotRows, residentTiles, sealHotRows } from './seal-hot-rows.ts';
 import { checkTypeChange, hasGenerations, keptWritingError } from './type-change.ts';
-import { checkReplacement, withReplacement } from './view-replacement.ts';
 
 export interface TableMutationOptions extends ChangedObjectsOptions {
   readonly catalog: Catalog;
@@ -61,18 +60,16 @@ export interface TableMutationOptions extends ChangedObjectsOptions {
   readonly timers: Pick<Timers, 'sleep' | 'after'>;
 }
 
-/** Size of a tile's entry in the record, excluding its objects. */
-const TILE_BYTES = 100;
-/** An upper bound for the time, the mutation id and the position of one object of deleted rows. */
-const DELETION_BYTES = 150;
-
-/** The combined outcome of the mutation. The record is undefined if there is nothing to commit. */
+/** The combined outcome of the mutation. */
 export interface Decision {
-  readonly result: MutationResult;
-  /** Nothing changes. A record then only keeps a retry from finding rows that are written later. */
+  readonly rows: number;
+  /** The number of rows that UNDO IMPORT has restored; 0 for other statements. */
+  readonly restoredRows: number;
+  /** It may be of any size. It has a read set unless it is empty. */
+  readonly commit: MutationCommitted;
+  /** Whether nothing changes. */
   readonly isEmpty?: boolean;
-  readonly record: MutationCommitted | undefined;
-  /** If present, the record cannot be committed until these have been inlined. */
+  /** If present, the commit has to wait until these have been inlined. */
   readonly offloaded?: readonly Manifest[];
 }
 
@@ -95,8 +92,6 @@ export class TableMutation {
   readonly #loaded: LoadedManifests;
   /** The computed outcomes, keyed by StepInput.basis. */
   readonly #outcomes = new Map<string, StepOutcome>();
-  /** Estimated size of the commit record. */
-  #recordBytes = 0;
   /** The schema and the epochs with which the outcomes were computed. */
   #read: ReadSet | undefined;
   /** The position in the metadata log at which it began. */
@@ -119,7 +114,7 @@ export class TableMutation {
 
   /** Retires what has been written in vain. */
   end(committed: Decision | undefined): void {
-    this.#retireUnreferenced(committed?.record, this.#change.replacement?.objects);
+    this.#retireUnreferenced(committed?.commit, this.#change.replacement?.objects);
   }
 
   /** Returns the inputs that still need an outcome. Throws if the statement no longer applies. */
@@ -222,7 +217,6 @@ export class TableMutation {
     if (next.object.dimensions.some(isUnplanned)) throw busyError();
     const outcome = await this.#objects.outcomeOf({ ...next, held: snapshot });
     if (outcome !== undefined) this.#outcomes.set(next.basis, outcome);
-    if (outcome?.isChanged) this.#measure(outcome);
     return true;
   }
 
@@ -231,24 +225,12 @@ export class TableMutation {
     if (this.#read !== undefined && !areEpochsCurrent(state, this.#read)) {
       this.#retireUnreferenced(undefined);
       this.#outcomes.clear();
-      this.#recordBytes = 0;
     }
     this.#read = readSetOf(state, { table: this.#change.table.id, tiles: [] });
   }
 
-  /** Throws ValidationException as soon as the change is clearly too large for one record. */
-  #measure({ added, deleted }: StepOutcome): void {
-    const objects = [...added, ...deleted].map(tileObjectToJson);
-    this.#recordBytes +=
-      Buffer.byteLength(JSON.stringify(objects)) + TILE_BYTES + deleted.length * DELETION_BYTES;
-    if (this.#recordBytes > CHANGE_BYTES_MAX) throw tooLargeError();
-  }
-
-  /** Throws ValidationException if they are too many. */
-  #manifestsChangedBy(record: Decision['record'], state: CatalogState): readonly Manifest[] {
-    const ids = new Set(
-      record?.tiles.map(({ tile }) => tile).filter((id) => !state.tiles.tile(id)),
-    );
+  #manifestsChangedBy(commit: MutationCommitted, state: CatalogState): readonly Manifest[] {
+    const ids = new Set(commit.tiles.map(({ tile }) => tile).filter((id) => !state.tiles.tile(id)));
     if (ids.size === 0) return [];
     const changed = tilesOf(this.#withManifests(state), this.#change).filter(({ id }) =>
       ids.has(id),
@@ -256,7 +238,6 @@ export class TableMutation {
     const manifests = new Set(
       changed.flatMap(({ table, rectangle }) => state.tiles.entries(table, rectangle).manifests),
     );
-    if (manifests.size > MUTATION_MANIFESTS_MAX) throw tooLargeError();
     return [...manifests];
   }
 
@@ -275,20 +256,22 @@ export class TableMutation {
         throw measureInUse(droppedMeasure);
     }
     const decision = decide(this.#seenIn(state), this.#change, this.#outcomes, stamp);
-    const { record, isEmpty } = decision;
-    if (record === undefined || isEmpty) return decision;
-    const offloaded = this.#manifestsChangedBy(record, state);
-    if (offloaded.length > 0) return { ...decision, offloaded };
+    const { commit, isEmpty } = decision;
+    if (isEmpty) return decision;
+    const offloaded = this.#manifestsChangedBy(commit, state);
     const { table, schema, epochs } = assertDefined(this.#read, 'a read set');
-    const tiles = record.tiles.map(({ tile }) => tile);
+    const tiles = commit.tiles.map(({ tile }) => tile);
     const read = { ...readSetOf(state, { table, tiles }), schema, epochs };
-    return { ...decision, record: { ...record, read } };
+    return { ...decision, commit: { ...commit, read }, ...(offloaded.length > 0 && { offloaded }) };
   }
 
-  /** Retires the new objects that the record does not reference. */
-  #retireUnreferenced(record: Decision['record'], others: readonly TileObject[] = []): void {
+  /** Retires the new objects that the commit does not reference. */
+  #retireUnreferenced(
+    commit: MutationCommitted | undefined,
+    others: readonly TileObject[] = [],
+  ): void {
     const referenced = new Set(
-      record?.tiles.flatMap(({ added, deleted = [] }) =>
+      commit?.tiles.flatMap(({ added, deleted = [] }) =>
         [...added, ...deleted.map(([, object]) => object)].map(([, key]) => key),
       ),
     );
@@ -322,7 +305,7 @@ function decide(
   outcomes: ReadonlyMap<string, StepOutcome>,
   { mutationId, atMs }: Stamp,
 ): Decision {
-  const { id, kind, table, isPermanent, droppedMeasure, replacement, typeChange } = change;
+  const { kind, table, isPermanent, droppedMeasure, replacement, typeChange } = change;
   const {
     tiles,
     rows: stepRows,
@@ -330,19 +313,17 @@ function decide(
   } = differenceOf(state, change, outcomes, { atMs, mutationId });
   const counts = stepRows.filter((_, at) => change.steps[at]?.kind !== 'check');
   const [rows = 0, restoredRows = 0] = counts;
-  const result = { mutationId, rows, restoredRows };
   const done = { kind: 'mutation-committed', rows, atMs, mutationId, tiles } as const;
   if (
     tiles.length === 0 &&
     !isPermanent &&
     (droppedMeasure ?? replacement ?? typeChange) === undefined
   ) {
-    return { result, isEmpty: true, record: id ? { ...done, key: id } : undefined };
+    return { rows, restoredRows, isEmpty: true, commit: done };
   }
-  const record: Decision['record'] = {
+  const own: MutationCommitted = {
     ...done,
     changed,
-    ...(id && { key: id }),
     ...(typeChange && { effect: { kind: 'type-changed', change: typeChange } }),
     ...(isPermanent && { effect: { kind: 'erasure', table: table.id } }),
     ...(kind === 'undo-import' && { restoredRows }),
@@ -350,7 +331,8 @@ function decide(
       effect: { kind: 'measure-dropped', table: table.id, name: droppedMeasure },
     }),
   };
-  return { result, record: replacement ? withReplacement(record, state, replacement) : record };
+  const commit = replacement ? withReplacement(own, state, table.id, replacement) : own;
+  return { rows, restoredRows, commit };
 }
 
 function replacedRowsGone(load: string): ServiceError {
@@ -358,11 +340,6 @@ function replacedRowsGone(load: string): ServiceError {
     `Import ${load} cannot be undone, because the rows that it replaced are no longer kept. To ` +
       `remove its rows all the same, DELETE them WHERE ts_load = '${load}'. Nothing was changed.`,
   );
-}
-
-export function tooLargeError(): ServiceError {
-  const advice = 'Divide it into several statements, each for a part of the time.';
-  return validation(`The statement changes rows all over a very large table. ${advice}`);
 }
 
 export function busyError(): ServiceError {

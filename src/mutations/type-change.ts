@@ -3,6 +3,7 @@
  * converted, so the table must have no generation at the commit. A write that opens one afterwards
  * has seen the new schema.
  */
+
 import { ServiceError, validation } from '../base/errors.ts';
 import {
   accountState,
@@ -10,8 +11,8 @@ import {
   dependencyError,
   type TypeChange,
 } from '../catalog/api.ts';
-import type { RowsChange } from '../query/execute/api.ts';
 import { generationsOf } from '../tiles/api.ts';
+import type { RowsChange } from './change-rows.ts';
 import { scheduledQueriesError } from './dependent-queries.ts';
 
 /** Throws if the plan no longer fits the table, or if a view or a job needs the old type. */

@@ -3,6 +3,7 @@
  * (ingest/stored-rows.ts). SQL aggregates the rows into a few groups, so there is no per-row work
  * in JavaScript.
  */
+
 import { assertDefined } from '../base/assert.ts';
 import { validation } from '../base/errors.ts';
 import { isHiddenColumn } from '../base/rows/hidden-columns.ts';
@@ -10,7 +11,9 @@ import type { StoredType } from '../base/types.ts';
 import { ATTRIBUTE_COLUMN_FIRST, SCALAR_TYPES, type TableSchema } from '../catalog/api.ts';
 import { type RowGroup, storedRowsError, typeCode, valueBytes } from '../ingest/api.ts';
 import { objectLayout, objectsRelation, type ReadableObject } from '../magnetic/api.ts';
-import type { ResultRow, RowsChange, SelectedRows } from '../query/execute/api.ts';
+import type { ResultRow } from '../query/execute/api.ts';
+import type { RowsChange } from './change-rows.ts';
+import type { SelectedRows } from './plan/selected-rows.ts';
 
 export interface UpdatedObject {
   /** A schema that is at least as new as the object. */

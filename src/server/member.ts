@@ -10,9 +10,16 @@
  * simulation has every feature that is wired here. To keep it so, this file and those that it calls
  * reach the machine only through Storage and Platform.
  */
+
 import type { AuditLog, Callers } from '../access/api.ts';
 import type { TableSnapshots } from '../api/api.ts';
-import { cellRoute, type MemberHandlers, makeOperations, memberRoutes } from '../api/api.ts';
+import {
+  cellRoute,
+  forwardingQueryService,
+  type MemberHandlers,
+  makeOperations,
+  memberRoutes,
+} from '../api/api.ts';
 import { assertDefined } from '../base/assert.ts';
 import { UnusableDependency } from '../base/unusable-dependency.ts';
 import type { CallCell, Cell, CellDirectory } from '../cells/api.ts';
@@ -23,23 +30,27 @@ import type { AccessKey, Credentials } from '../host/credentials.ts';
 import { boundBacktracking } from '../host/process/compiler.ts';
 import type { BufferedRoute } from '../http/buffered-route.ts';
 import type { RecoverySummary } from '../memory/api.ts';
-import type { QueryService, SnapshotLender } from '../query/execute/api.ts';
+import type { SnapshotLender } from '../query/execute/api.ts';
+import type { ChangeDeps, QueryService } from '../statements/api.ts';
+import { createQueryService } from '../statements/api.ts';
 import { ServerBackup } from './backup/backup.ts';
 import { type Moves, startMoves } from './cells/moves.ts';
 import type { ServerDeps } from './deps.ts';
 import { diskMetrics } from './metrics.ts';
 import { callersOf } from './network/endpoints.ts';
+import { newChanges } from './services/changes.ts';
 import { watchClock } from './services/clock-watch.ts';
-import { openNotifications } from './services/notifications.ts';
+import type { Jobs } from './services/jobs.ts';
+import { openJobs } from './services/jobs.ts';
 import { watchDisk } from './services/query-workers.ts';
-import { newQueries, openReading, type Reading } from './services/reading.ts';
+import { newQueryEngine, openReading } from './services/reading.ts';
 import { newTableSnapshots } from './services/tables.ts';
-import { startWriting, type Writing } from './services/writing.ts';
-import { stopInOrder } from './stop-in-order.ts';
+import { openWriting, type Writing } from './services/writing.ts';
 import { startMarking } from './storage/compatibility.ts';
 import type { SharedRowsOptions } from './storage/rows.ts';
 import type { Storage } from './storage/storage.ts';
 import { openStores, type Stores } from './storage/stores.ts';
+import { Supervisor } from './supervisor.ts';
 
 /** What a listener needs before the member can serve. */
 export interface ListenerDeps {
@@ -77,6 +88,8 @@ export interface MemberServices {
   /** Takes the snapshots for the queries of request threads. */
   readonly lender: SnapshotLender;
   readonly writing: Writing;
+  readonly changes: ChangeDeps;
+  readonly jobs: Jobs;
   readonly snapshots: TableSnapshots;
   readonly operations: ReturnType<typeof makeOperations>;
 }
@@ -127,106 +140,104 @@ export async function startMember<L extends Listener>(
   await catalog.migrateSharedDatabases(keys.map((key) => callers.accountOf(key.accessKeyId)));
   await callers.open(catalog, rows.catalogBarrier);
 
+  const supervisor = new Supervisor(logger, platform.timers);
+  supervisor.add('resources', 'storage', { stop: () => storage.release() });
+  supervisor.add('resources', 'stores', { stop: () => stores.close() });
   const reading = openReading(context, stores, storage, disk);
-  const { workerPool, objectCache, overlapFinder } = reading;
-  const warm = platform.warmUp({ workerPool, magnetic });
-  const { queries, lender } = newQueries(context, stores, {
-    ...reading,
-    later: () => ({ backup, writing }),
+  const { workerPool, objectCache, lastValueCache } = reading;
+  supervisor.add('resources', 'queries', {
+    stop: () => Promise.all([objectCache.stop(), lastValueCache.stop(), workerPool.stop()]),
   });
-  const deps = {
-    queries,
-    objectCache,
-    overlapFinder,
-    disk,
-    isHere: (accountId: string) => cells.isHere(accountId),
-    notifying: await openNotifications(context),
-  };
-  const writing = startWriting(context, storage, { ...stores, callers, ...deps });
+  const warm = platform.warmUp({ workerPool, magnetic });
+
+  // Each of these calls only those before it.
+  const { creatorOf } = callers;
+  const engine = newQueryEngine(context, stores, reading);
+  const forWriting = { ...stores, ...reading, callers, engine, disk };
+  const writing = openWriting(context, storage, forWriting, supervisor);
+  const changes = newChanges(context, stores, writing, { engine, creatorOf });
+  const local = createQueryService({
+    engine,
+    changes,
+    buckets: stores.buckets,
+    members: rows.members,
+    idPrefix: rows.idPrefix,
+    backups: (caller) => backup.reportsFor(caller),
+  });
+  const queries = forwardingQueryService(local, rows.peers, config.region);
+  const isHere = (accountId: string) => cells.isHere(accountId);
+  const forJobs = { stores, writing, changes, queries, creatorOf, isHere };
+  const jobs = await openJobs(context, forJobs, supervisor);
+  // It stops before the jobs, so that they do not wait for a long rollback.
+  supervisor.add('work', 'transactions', changes.transactions);
+
   Object.assign(forMembers, { readFragments: reading.readFragments, ingest: writing.ingest });
   const recovered = await recover(context, stores, writing);
   // A start that has failed before this point leaves the way back to the previous release open.
   const marking = await startMarking(context, stores);
+  // Closing the metadata waits for a mark that is being written.
+  if (marking) supervisor.add('watchers', 'marking', { stop: () => void marking.stop() });
   await workerPool.started();
   await warm;
   // Statements run from here on, and this thread matches their patterns against series indexes.
   boundBacktracking();
-  await writing.begin();
+  await supervisor.start();
   await backup.start({ ...stores, metrics: metrics.backup, disk });
   const accountOf = (accessKeyId: string): string => callers.accountOf(accessKeyId);
-  if (config.cell !== undefined || catalog.state.placements.size > 0)
+  if (config.cell !== undefined || catalog.state.placements.size > 0) {
     moves = startMoves(context, storage, stores, { cells, accountOf, callCell: options.callCell });
+    supervisor.add('work', 'moves', { stop: () => moves?.stop() });
+  }
 
   const forOperations = { auditLog, queries, cells, clock };
-  const operations = makeOperations({ ...stores, ...writing, ...rows, ...forOperations });
+  const operations = makeOperations({ ...stores, ...writing, ...jobs, ...rows, ...forOperations });
   forMembers.operations = operations;
   const snapshots = newTableSnapshots(context, {
     ...stores,
     ...writing,
     ...reading,
     disk,
-    queries,
-    creatorOf: callers.creatorOf,
+    engine,
+    creatorOf,
   });
-  const services = { stores, queries, lender, writing, snapshots, operations };
+  const services = {
+    stores,
+    queries,
+    lender: local.lender,
+    writing,
+    changes,
+    jobs,
+    snapshots,
+    operations,
+  };
   listener.serve(services);
   readiness.ready();
-  const unwatchClock = watchClock(context, rows);
+  supervisor.add('watchers', 'clock', { stop: watchClock(context, rows) });
   const bus = storage.cluster?.bus;
   const stopHints = bus && serveTableShards({ bus, self: rows.name, catalog, accountOf });
-  const running = {
-    ...services,
-    listener,
-    backup,
-    reading,
-    unwatchClock,
-    stopHints,
-    moves,
-    marking,
-  };
-  return { ...services, listener, keys, recovered, stop: () => stop(context, storage, running) };
+  if (stopHints) supervisor.add('watchers', 'routing hints', { stop: stopHints });
+  const running = { ...services, listener, backup, supervisor };
+  return { ...services, listener, keys, recovered, stop: () => stop(context, running) };
 }
 
 interface Running extends MemberServices {
   readonly listener: Listener;
   readonly backup: ServerBackup;
-  readonly reading: Reading;
-  readonly moves: Moves | undefined;
-  readonly marking: Awaited<ReturnType<typeof startMarking>>;
-  readonly unwatchClock: () => void;
-  readonly stopHints: (() => void) | undefined;
+  readonly supervisor: Supervisor;
 }
 
-async function stop(context: ServerDeps, storage: Storage, running: Running): Promise<StopOutcome> {
-  const { stores, queries, writing, snapshots, listener, backup, reading } = running;
-  context.readiness.draining();
-  running.unwatchClock();
-  running.stopHints?.();
-  // Closing the metadata waits for a mark that is being written.
-  void running.marking?.stop();
+async function stop({ readiness, logger }: ServerDeps, running: Running): Promise<StopOutcome> {
+  const { stores, queries, snapshots, listener, backup, supervisor } = running;
+  readiness.draining();
+  await supervisor.stop('watchers');
   await stores.rows.leave();
   await listener.drain();
   queries.stop();
   snapshots.close();
-  const { logger, platform } = context;
-  const isQuiet = await stopInOrder(
-    { moves: async () => await running.moves?.stop(), writing: () => writing.stop() },
-    logger,
-    platform.timers,
-  );
+  const isQuiet = await supervisor.stop('work');
   // The backup has its own timeout, and runs even if background work has not stopped.
   const isBackedUp = await backup.stop();
-  const components = {
-    queries: () =>
-      Promise.all([
-        reading.objectCache.stop(),
-        reading.lastValueCache.stop(),
-        reading.workerPool.stop(),
-      ]),
-    stores: () => stores.close(),
-    storage: () => storage.release(),
-  };
-  if (isQuiet && (await stopInOrder(components, logger, platform.timers))) logger.info('stopped');
+  if (isQuiet && (await supervisor.stop('resources'))) logger.info('stopped');
   return { isBackedUp };
 }
 
@@ -243,8 +254,10 @@ function localHandlers(handlers: MemberHandlers): Pick<SharedRowsOptions, 'takeH
 async function recover(
   { readiness, config }: ServerDeps,
   { rows }: Stores,
-  { makeSpace }: Writing,
+  { tileScheduler }: Writing,
 ): Promise<RecoverySummary> {
+  // Seals can free memory even before background work has started.
+  const makeSpace = () => tileScheduler.makeSpace();
   const recovered = await rows.recover({
     makeSpace,
     onOverflow() {

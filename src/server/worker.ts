@@ -6,6 +6,7 @@
  * A worker keeps no hot rows and reads no metadata, because each request is self-contained.
  * Workers can therefore join and leave at any time. Clients do not connect to them.
  */
+
 import type { WorkerHandlers } from '../api/api.ts';
 import { assertDefined } from '../base/assert.ts';
 import { SerialQueue } from '../base/concurrency/serial-queue.ts';
@@ -25,8 +26,8 @@ import {
   watchDisk,
 } from './services/query-workers.ts';
 import { newSealer } from './services/sealer.ts';
-import { stopInOrder } from './stop-in-order.ts';
 import type { Storage } from './storage/storage.ts';
+import { Supervisor } from './supervisor.ts';
 
 export type WorkerDeps = Pick<ServerDeps, 'config' | 'logger' | 'registry' | 'platform'>;
 
@@ -79,18 +80,22 @@ export async function openWorker(
     run: () => magnetic.dropStrayCopies(),
     onError: (err) => logger.warn({ err }, 'sweeping local copies of deleted objects failed'),
   }).start();
+  const supervisor = new Supervisor(logger);
+  supervisor.add('watchers', 'sweeper', { stop: () => void sweeper.stop() });
+  supervisor.add('watchers', 'membership', { stop: leave });
+  supervisor.add('resources', 'storage', { stop: () => storage.release() });
+  supervisor.add('resources', 'objects', { stop: () => magnetic.settled() });
+  supervisor.add('resources', 'compactions', {
+    stop: () => sealer.stop().then(() => compactions.drained()),
+  });
+  supervisor.add('resources', 'queries', {
+    stop: () => Promise.all([objectCache.stop(), workerPool.stop()]),
+  });
   return {
     async stop(drain) {
-      leave();
-      void sweeper.stop();
+      await supervisor.stop('watchers');
       await drain();
-      const components = {
-        queries: () => Promise.all([objectCache.stop(), workerPool.stop()]),
-        compactions: () => sealer.stop().then(() => compactions.drained()),
-        objects: () => magnetic.settled(),
-        storage: () => storage.release(),
-      };
-      await stopInOrder(components, logger);
+      await supervisor.stop('resources');
     },
   };
 }

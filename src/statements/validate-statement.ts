@@ -1,18 +1,23 @@
 /** Finds the columns and the parameters of a statement without running it, as PrepareQuery does. */
+
 import type { Action } from '../base/caller.ts';
-import { runSteps, type Steps } from '../base/concurrency/steps.ts';
+import type { Steps } from '../base/concurrency/steps.ts';
 import type { AccountCatalog } from '../catalog/api.ts';
-import type { AnalysedQuery, ResultColumn } from '../query/analyse/api.ts';
-import type { ClientSession } from '../query/analyse/schema-lookup.ts';
+import type { AnalysedQuery, ClientSession, ResultColumn } from '../query/analyse/api.ts';
+import type { WireType } from '../query/execute/api.ts';
+import { queryOf } from '../query/execute/api.ts';
 import { disabledFastPaths, parseInSteps } from '../query/parse/api.ts';
-import { analysed } from '../query/resolve/analyse-allowed.ts';
-import type { Reader } from '../query/resolve/catalog-lookup.ts';
-import { type WireType, wireType } from '../query/results/encoding/column-info.ts';
-import { UNLOAD_COLUMNS } from '../query/results/files/files-task.ts';
-import { explainResult } from '../query/results/fixed-pages.ts';
-import { fixedResult, queryOf } from '../query/execute/prepare/inner-query.ts';
-import { definitionColumns, insertColumns, mutationColumns } from '../mutations/plan/plan-mutation.ts';
-import { alterStatement } from './plan-command.ts';
+import type { Reader } from '../query/resolve/api.ts';
+import { analysed } from '../query/resolve/api.ts';
+import { explainResult, UNLOAD_COLUMNS, wireType } from '../query/results/api.ts';
+import { planAlteration } from './ddl/alterations.ts';
+import {
+  ALTER_COLUMNS,
+  definitionColumns,
+  insertColumns,
+  mutationColumns,
+} from './result-columns.ts';
+import { shownRows } from './show/catalog-rows.ts';
 
 interface ValidationDeps {
   readonly catalog: Pick<AccountCatalog, 'state'>;
@@ -45,15 +50,6 @@ export interface PrepareOptions {
   readonly session?: ClientSession | undefined;
 }
 
-/** Returns the PrepareQuery result for a statement. */
-export function validateStatement(
-  sql: string,
-  deps: ValidationDeps,
-  options?: PrepareOptions,
-): ValidatedStatement {
-  return runSteps(validateInSteps(sql, deps, options));
-}
-
 /** The result is based on the state of the catalog at the last step. */
 export function* validateInSteps(
   sql: string,
@@ -73,8 +69,10 @@ export function* validateInSteps(
     const parameters = statement.kind === 'change' ? parametersOf(statement.query) : [];
     return { columns: described(mutationColumns(statement.change)), parameters };
   }
-  if (statement.kind === 'alter-table')
-    return { columns: described(alterStatement(statement, lookup).columns), parameters: [] };
+  if (statement.kind === 'alter-table') {
+    planAlteration(statement, lookup);
+    return { columns: described(ALTER_COLUMNS), parameters: [] };
+  }
   if (statement.kind === 'definition')
     return { columns: described(definitionColumns(statement.definition)), parameters: [] };
   if (statement.kind === 'insert') {
@@ -86,7 +84,7 @@ export function* validateInSteps(
     return { columns: described(explainResult([]).columns), parameters: parametersOf(explained) };
   }
   if (statement.kind !== 'query') {
-    return { columns: described(fixedResult(statement, lookup).columns), parameters: [] };
+    return { columns: described(shownRows(statement, lookup).columns), parameters: [] };
   }
   return {
     columns: statement.columns.map(({ name, type, origin, aliased, arrival }) => ({

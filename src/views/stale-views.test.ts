@@ -28,12 +28,12 @@ async function staleView() {
   };
   const isStale = () =>
     needsRefresh(catalog.state, catalog.own.table({ database: 'iot', table: 'hourly' }));
-  return { database, views, refreshDue, isStale, query: vi.spyOn(deps.queries, 'query') };
+  return { database, views, refreshDue, isStale, run: vi.spyOn(deps.transactions, 'run') };
 }
 
 test('settling repeats a refresh that had a conflict, and then maintains the tiles', async () => {
-  const { views, refreshDue, isStale, query } = await staleView();
-  query.mockRejectedValueOnce(new ServiceError('ThrottlingException', 'a conflict'));
+  const { views, refreshDue, isStale, run } = await staleView();
+  run.mockRejectedValueOnce(new ServiceError('ThrottlingException', 'a conflict'));
   await refreshDue();
   const seen: boolean[] = [];
   await views.settle(async () => void seen.push(isStale()), refreshDue);
@@ -52,19 +52,19 @@ test('settling maintains the tiles again after a refresh in the background', asy
 });
 
 test('settling ends although every refresh conflicts', async () => {
-  const { views, refreshDue, isStale, query } = await staleView();
-  query.mockRejectedValue(new ServiceError('ThrottlingException', 'a conflict'));
+  const { views, refreshDue, isStale, run } = await staleView();
+  run.mockRejectedValue(new ServiceError('ThrottlingException', 'a conflict'));
   await views.settle(async () => {}, refreshDue);
   expect(isStale()).toBe(true);
 });
 
 test('renaming a view during its refresh is no failure', async () => {
-  const { database, refreshDue, query } = await staleView();
-  const { catalog, queries } = database.refreshDeps;
+  const { database, refreshDue, run } = await staleView();
+  const { catalog, transactions } = database.refreshDeps;
   const { id } = catalog.own.table({ database: 'iot', table: 'hourly' });
-  query.mockImplementationOnce(async (request) => {
+  run.mockImplementationOnce(async (request, work) => {
     await database.execute('ALTER MATERIALIZED VIEW iot.hourly RENAME TO iot.renamed');
-    return await queries.query(request);
+    return await transactions.run(request, work);
   });
   await refreshDue();
   expect(catalog.tableById(id)!.materialization!.failure).toBeUndefined();

@@ -2,6 +2,7 @@
  * The materialized views that have stale bins, as work for the query scheduler. They take turns,
  * one refresh at a time, so that a backfill starves neither other views nor scheduled queries.
  */
+
 import type { TableId } from '../base/brand.ts';
 import { ServiceError } from '../base/errors.ts';
 import { overlaps } from '../base/numbers/intervals.ts';
@@ -18,8 +19,9 @@ import {
 } from '../catalog/api.ts';
 import type { Logger } from '../host/logger.ts';
 import type { Registry } from '../host/metrics/metrics.ts';
-import { type ViewMetrics, viewMetrics } from '../jobs/metrics.ts';
 import { FailingBins } from './failing-bins.ts';
+import type { ViewMetrics } from './metrics.ts';
+import { viewMetrics } from './metrics.ts';
 import { needsRefresh, refreshView, type ViewRefreshDeps } from './view-refresh.ts';
 
 export interface StaleViewsOptions extends ViewRefreshDeps {
@@ -145,8 +147,6 @@ export class StaleViews {
     } catch (error) {
       const view = catalog.tableById(id);
       if (signal.aborted || !needsRefresh(catalog.state, view)) return;
-      // The statements of a refresh name the view, so the next turn repeats them.
-      if (view.name !== entry.name || view.database !== entry.database) return;
       const name = error instanceof ServiceError ? error.name : undefined;
       // A conflict with other changes, or a lack of free workers, passes by itself. If it does not,
       // the view falls behind, which has a metric of its own.

@@ -1,6 +1,6 @@
 /**
  * Writes result rows of a materialized view as objects. They bypass the WAL and the memory store's
- * generations, so that one record can exchange them for the view's old rows (row-changes.ts).
+ * generations, so that one record can exchange them for the view's old rows (view-refresh.ts).
  *
  *     rows in time order ─► divided among tiles ─► by series, in columns ─► seal job ─► objects
  */
@@ -10,6 +10,7 @@ import type { Nanos } from '../base/brand.ts';
 import type { Steps } from '../base/concurrency/steps.ts';
 import { validation } from '../base/errors.ts';
 import { VIEW_STRING_BYTES_MAX } from '../base/limits/views.ts';
+import type { DownsampledSeries } from '../base/rows/downsampling.ts';
 import { floorMs } from '../base/time/ms-ranges.ts';
 import { ALL_TIMES, type StoredType } from '../base/types.ts';
 import type { Catalog } from '../catalog/api.ts';
@@ -22,17 +23,38 @@ import {
 } from '../catalog/api.ts';
 import type { VectorView } from '../engine/api.ts';
 import { runInTurns } from '../host/timers.ts';
+import type { InliningDeps } from '../maintenance/api.ts';
+import { inlineManifest, type TileScheduler } from '../maintenance/api.ts';
 import { type MemoryStore, SealedTile, type TileImage, type TileSnapshot } from '../memory/api.ts';
-import type { ResultRow, ViewObjects } from '../query/execute/api.ts';
+import { superseded } from '../mutations/api.ts';
+import type { ResultRow } from '../query/execute/api.ts';
+import type { TileObject } from '../tiles/api.ts';
 import { DownsampledRows } from './downsampled-rows.ts';
-import { type InliningDeps, inlineManifest } from '../maintenance/offload/inline-manifest.ts';
-import type { TileScheduler } from '../maintenance/scheduler/tile-scheduler.ts';
-import { superseded } from '../mutations/view-replacement.ts';
 
 export interface ViewObjectsOptions extends InliningDeps {
   readonly catalog: Catalog;
   readonly memory: Pick<MemoryStore, 'adoptImage'>;
   readonly scheduler: Pick<TileScheduler, 'between' | 'retire'>;
+}
+
+/** Writes the rows of a materialized view as objects, which no tile references yet. */
+export interface ViewObjects {
+  /**
+   * The rows must be in time order. Objects are reported as they are stored, even if a later one
+   * fails.
+   */
+  write(
+    view: TableEntry,
+    rows: readonly ResultRow[],
+    onWritten: (objects: readonly TileObject[]) => void,
+  ): Promise<void>;
+  /** The same for a downsampled view, whose schema it extends. */
+  writeSeries(
+    view: TableEntry,
+    series: readonly DownsampledSeries[],
+    onWritten: (objects: readonly TileObject[]) => void,
+  ): Promise<void>;
+  retire(objects: readonly TileObject[]): void;
 }
 
 type Value = ResultRow[number];

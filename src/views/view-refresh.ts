@@ -1,18 +1,20 @@
 /**
- * Recomputes the oldest stale bins of a materialized view, with two ordinary statements:
+ * Recomputes the oldest stale bins of a materialized view:
  *
- *     claim the bins ─► SELECT them from the view ─► objects ─► DELETE their stored rows
- *                                                       └──────► the same record adds the objects
+ *     claim the bins ─► read them from the view ─► objects ─► one commit exchanges the stored rows
  *
- * Claimed bins are live, so the SELECT computes them from the source. A change of the source after
+ * Claimed bins are live, so reading them computes them from the source. A change of the source after
  * the claim makes them stale again, and only the latest claim can commit. A refresh that fails or
  * is overtaken at any step therefore changes nothing.
  */
+
+import { FastPaths } from '../base/fast-paths.ts';
 import type { MsRange } from '../base/time/ms-ranges.ts';
 import {
   binCount,
   binsAround,
   type CatalogState,
+  isCurrentRefresh,
   isMaterialized,
   type MaterializedView,
   pendingBins,
@@ -21,13 +23,16 @@ import {
   sealedSpans,
 } from '../catalog/api.ts';
 import type { Clock } from '../host/clock.ts';
-import { pagesOf } from '../jobs/server-step.ts';
-import { inRange, qualifiedName, type ViewObjects } from '../query/execute/api.ts';
+import { nowNanos } from '../host/clock.ts';
+import { planReplacement } from '../mutations/api.ts';
 import type { TileObject } from '../tiles/api.ts';
+import type { Transactions } from '../transactions/api.ts';
 import { lastRefreshed } from './refresh-steps.ts';
-import { callerOf, downsampledSeries, type ViewRowsDeps, viewRows } from './view-rows.ts';
+import type { ViewObjects } from './view-objects.ts';
+import { downsampledSeries, type ViewRowsDeps, viewRows } from './view-rows.ts';
 
 export interface ViewRefreshDeps extends ViewRowsDeps {
+  readonly transactions: Pick<Transactions, 'run'>;
   readonly viewObjects: ViewObjects;
   readonly clock: Clock;
   /** The number of workers that are up; none by default. */
@@ -47,12 +52,21 @@ export async function refreshView(
   const claim = await claimBins(id, deps, wanted);
   if (claim === undefined) return 0;
   const { view, started, epochs } = claim;
-  const { objects, hasNonFinite } = await written(view, started.bins, signal, deps);
-  const refresh = hasNonFinite ? { ...started, hasNonFinite } : started;
-  const serverStep = { table: id, replacement: { refresh, objects, epochs } };
-  const sql = `DELETE FROM ${qualifiedName(view)} WHERE ${inRange('time', started.bins)}`;
-  const caller = callerOf(deps, view);
-  for await (const _ of pagesOf(deps.queries, { sql, caller, serverStep, signal }));
+  const clientError = (error: unknown) => deps.engine.clientError(error, `refresh of view ${id}`);
+  await deps.transactions.run({ signal, clientError }, async (transaction) => {
+    const { objects, hasNonFinite } = await written(view, started.bins, signal, deps);
+    const refresh = hasNonFinite ? { ...started, hasNonFinite } : started;
+    const isCurrent = ({ tables }: CatalogState): boolean => {
+      const now = tables.get(id)?.materialization;
+      return now !== undefined && isCurrentRefresh(now, refresh);
+    };
+    const effect = { kind: 'view-refreshed', refresh } as const;
+    const replacement = { times: started.bins, objects, epochs, effect, isCurrent };
+    const context = { nowNanos: nowNanos(deps.clock), fastPaths: new FastPaths([]) };
+    // The refresh of a downsampled view may have added columns.
+    const latest = deps.catalog.tableById(id) ?? view;
+    transaction.changeRows(planReplacement(latest, replacement, context));
+  });
   return binCount(started.bins, view.materialization);
 }
 

@@ -1,11 +1,11 @@
 /** Reads bins of a materialized view as a query sees them, in order to write them as files. */
+
 import { deserialize } from 'node:v8';
 import { assertDefined } from '../base/assert.ts';
-import type { Caller, CreatorOf } from '../base/caller.ts';
+import type { CreatorOf } from '../base/caller.ts';
 import { REFRESH_ROWS_MAX } from '../base/limits/views.ts';
 import { sumOf } from '../base/numbers/arithmetic.ts';
 import type { DownsampledSeries } from '../base/rows/downsampling.ts';
-import { quotedName } from '../base/text/sql-quotes.ts';
 import type { MsRange } from '../base/time/ms-ranges.ts';
 import {
   binCount,
@@ -14,19 +14,11 @@ import {
   sealedSpans,
   type TableEntry,
 } from '../catalog/api.ts';
-import {
-  inRange,
-  metricsResponse,
-  type QueryService,
-  qualifiedName,
-  type ResultRow,
-  timeColumnOf,
-} from '../query/execute/api.ts';
-import { pagesOf } from '../jobs/server-step.ts';
+import type { OwnRead, QueryEngine, ResultRow } from '../query/execute/api.ts';
 
 export interface ViewRowsDeps {
   readonly catalog: Catalog;
-  readonly queries: QueryService;
+  readonly engine: Pick<QueryEngine, 'rows' | 'metrics' | 'clientError'>;
   readonly creatorOf: CreatorOf;
 }
 
@@ -40,11 +32,9 @@ export async function* viewRows(
   bins: MsRange,
   signal: AbortSignal,
 ): AsyncGenerator<readonly ResultRow[]> {
-  const time = quotedName(timeColumnOf(view));
-  const sql = `SELECT * FROM ${qualifiedName(view)} WHERE ${inRange(time, bins)} ORDER BY ${time}`;
-  const statement = { sql, caller: callerOf(deps, view), serverStep: { table: view.id }, signal };
+  const read = { kind: 'view-bins', table: view.id, bins } as const;
   let rows: ResultRow[] = [];
-  for await (const page of pagesOf(deps.queries, statement)) {
+  for await (const page of deps.engine.rows({ ...senderOf(deps, view, signal), read })) {
     for (const row of page) rows.push(row);
     if (rows.length * (rows[0]?.length ?? 0) < VALUES_PER_BATCH) continue;
     yield rows;
@@ -65,20 +55,25 @@ export async function* downsampledSeries(
   const rows = sumOf(sealedSpans(deps.catalog.state, source, bins), (span) => span.rows);
   const slices = Math.max(1, Math.round(rows / REFRESH_ROWS_MAX));
   const sliceMs = binMs * Math.ceil(binCount(bins, view.materialization) / slices);
-  const sender = { caller: callerOf(deps, view), signal: () => signal };
+  const sender = senderOf(deps, view, signal);
   for (let [fromMs] = bins; fromMs < bins[1]; fromMs += sliceMs) {
     const selections = [{ matchers: [], fromMs, toMs: Math.min(bins[1], fromMs + sliceMs) - 1 }];
-    const request = {
+    const promql = {
       table: { database, table },
       selections,
       output: { kind: 'downsample', binMs },
     } as const;
-    yield deserialize(await metricsResponse(deps.queries, request, sender));
+    yield deserialize(await deps.engine.metrics({ ...sender, promql }));
   }
 }
 
-/** Returns the identity with which the server runs the statements of a view. */
-export function callerOf({ catalog, creatorOf }: ViewRowsDeps, view: TableEntry): Caller {
+/** The server reads as the owner of the view's account. */
+function senderOf(
+  { catalog, creatorOf }: ViewRowsDeps,
+  view: TableEntry,
+  signal: AbortSignal,
+): OwnRead {
   const { accountId } = catalog.forAccount(view.account);
-  return creatorOf(accountId, undefined, `materialized view ${view.database}.${view.name}`);
+  const sql = `materialized view ${view.database}.${view.name}`;
+  return { sql, caller: creatorOf(accountId, undefined, sql), signal };
 }

@@ -3,6 +3,7 @@
  * sealer and query service. Its executors are query services with other thresholds and caches, so
  * that small tables take the paths of large ones.
  */
+
 import { deserialize, serialize } from 'node:v8';
 import { endpointMetrics } from '../../src/api/common/metrics.ts';
 import { ProtocolEndpoints } from '../../src/api/common/protocol-endpoints.ts';
@@ -19,12 +20,9 @@ import { systemTimers } from '../../src/host/timers.ts';
 import { type MagneticStore, magneticMetrics, RejectedReports } from '../../src/magnetic/api.ts';
 import {
   inlineManifest,
-  rowChanges,
   TileOffloader,
   TileScheduler,
-  tableChanges,
   tileSettings,
-  viewObjects,
 } from '../../src/maintenance/api.ts';
 import {
   decodableObject,
@@ -35,7 +33,7 @@ import {
 import type { MetricsRequest } from '../../src/promql/api.ts';
 import {
   columnInfoJson,
-  createQueryService,
+  QueryEngine,
   queryMetrics,
   SmallQueries,
 } from '../../src/query/execute/api.ts';
@@ -51,7 +49,10 @@ import {
   remoteFragmentMetrics,
   SeriesLookups,
 } from '../../src/scan/api.ts';
+import type { ChangeDeps } from '../../src/statements/api.ts';
+import { createQueryService } from '../../src/statements/api.ts';
 import { InMemoryObjects } from '../../src/substrate/objects/api.ts';
+import { viewObjects } from '../../src/views/api.ts';
 import { refreshView, type ViewRefreshDeps } from '../../src/views/view-refresh.ts';
 import { InPlaceSealer } from '../sim/in-place-sealer.ts';
 import { accessOf } from '../support/components/access-of.ts';
@@ -59,6 +60,7 @@ import { InProcessWorkers, withManyRows } from '../support/components/in-process
 import { OWNER } from '../support/components/new-catalog.ts';
 import { type IngestWorld, newIngest } from '../support/components/new-ingest.ts';
 import { newMagnetic, SMALL_RANGES } from '../support/components/new-magnetic.ts';
+import { newTransactions } from '../support/components/new-transactions.ts';
 import { NO_AUDIT_LOG } from '../support/components/no-audit-log.ts';
 import { NO_QUERIES } from '../support/components/no-queries.ts';
 import { SPILL_FOLDER } from '../support/servers/spill-folder.ts';
@@ -223,6 +225,7 @@ export class Database {
   readonly #uncached: MagneticStore;
   readonly #ranged: Store['ranged'];
   readonly #maintenance: TileScheduler;
+  readonly #changes = new Map<object, ChangeDeps>();
   readonly #overlaps: Overlaps;
   readonly #metrics = queryMetrics(createRegistry());
   readonly #executors = new Map<Executor, QueryService>();
@@ -354,11 +357,15 @@ export class Database {
     return catalog.state.tiles.manifests.size;
   }
 
+  /** What the default executor changes tables with. */
+  get changes(): ChangeDeps {
+    return this.#changes.get(this.#executors.get('default')!)!;
+  }
+
   get refreshDeps(): ViewRefreshDeps {
-    const { catalog, clock, memory } = this.world;
+    const { catalog, memory } = this.world;
     const stores = { catalog, memory, magnetic: this.magnetic, scheduler: this.#maintenance };
-    const queries = this.#executors.get('default') as QueryService;
-    return { catalog, clock, queries, viewObjects: viewObjects(stores), creatorOf: () => OWNER };
+    return { ...this.changes, viewObjects: viewObjects(stores), creatorOf: () => OWNER };
   }
 
   /** Stores all stale bins of a materialized view. */
@@ -615,8 +622,7 @@ export class Database {
         return response;
       });
     }
-    const alone = { ...stores, catalogBarrier: async () => {} };
-    return createQueryService({
+    const queryEngine = new QueryEngine({
       ...stores,
       objectCache,
       lastValueCache,
@@ -636,16 +642,20 @@ export class Database {
       workerPool: workers,
       groupsBytesMax: 64 * MB,
       metrics: this.#metrics,
-      changeTable: tableChanges(alone),
-      changeRows: rowChanges({
-        ...alone,
-        scheduler: this.#maintenance,
-        keepsDeleted: true,
-        isOwned: () => true,
-        reached: () => {},
-      }),
       ...(isRemote && { shared: this.#cluster! }),
     });
+    const { ingest } = this.world;
+    const transactions = newTransactions({
+      ...stores,
+      engine: queryEngine,
+      ingest,
+      scheduler: this.#maintenance,
+    });
+    const settings = { region: 'us-east-1', keepsDeleted: true, hasCapacity: () => true };
+    const changes = { ...stores, ...settings, engine: queryEngine, transactions };
+    const service = createQueryService({ engine: queryEngine, changes });
+    this.#changes.set(service, changes);
+    return service;
   }
 }
 

@@ -5,12 +5,12 @@
  */
 import { type Engine, EngineError, SCAN_ROWS_MAX } from '../../src/engine/api.ts';
 import type { PinObject } from '../../src/magnetic/api.ts';
-import type { Sealer } from '../../src/maintenance/seal/sealer.ts';
 import {
   SealAbandoned,
   type SealJob,
   type SealResult,
 } from '../../src/maintenance/seal/seal-protocol.ts';
+import type { Sealer } from '../../src/maintenance/seal/sealer.ts';
 import { writeSealJob } from '../../src/maintenance/seal/write-seal-job.ts';
 import type { Slabs } from '../../src/memory/api.ts';
 import { never } from './sim-logs.ts';

@@ -1,7 +1,7 @@
 /** Generates and runs the simulation's mutations. The query engine finds the affected rows. */
-import { readRows } from '../../src/engine/api.ts';
+
 import type { Random } from '../../src/host/random.ts';
-import type { ResultRow, RowsChange } from '../../src/query/execute/api.ts';
+import { planWithCompanions } from '../../src/mutations/api.ts';
 import { OWNER } from '../support/components/new-catalog.ts';
 import { prepareAtOnce } from '../support/sql/prepare-at-once.ts';
 import { isPositive, randomCondition } from './sim-query.ts';
@@ -11,18 +11,17 @@ import type { Ground, World } from './world.ts';
 
 /** Resolves with the number of rows. */
 export async function changeBy(
-  { queryEngine, clock }: Ground,
-  { catalog, memory, magnetic, changeRows }: World,
+  { clock }: Ground,
+  { catalog, memory, magnetic, transactions }: World,
   sql: string,
 ): Promise<number> {
   const parts = { catalog: catalog.own, caller: OWNER, memory, magnetic, clock };
   const prepared = prepareAtOnce(sql, parts);
-  if (prepared.kind !== 'change') throw new Error(`${sql} changes no rows`);
-  const execute: RowsChange['execute'] = async (text) =>
-    (await readRows(queryEngine, text)) as ResultRow[];
-  const caller = { accountId: '', accessKeyId: '' };
-  const change = { ...prepared.mutation, caller, execute, queryId: sql };
-  return (await changeRows(change, new AbortController().signal)).rows;
+  if (prepared.kind !== 'other' || prepared.statement.kind !== 'change')
+    throw new Error(`${sql} changes no rows`);
+  const mutation = planWithCompanions(prepared.statement.change, prepared.lookup, prepared.context);
+  const { signal } = new AbortController();
+  return (await transactions.run({ signal }, async (own) => own.changeRows(mutation))).rows;
 }
 
 /** A statement that changes rows. */

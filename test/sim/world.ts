@@ -5,10 +5,12 @@
  * A world can be stopped or killed. Its environment outlives it: logs, objects in a temporary
  * directory, the clock and the engines.
  */
+
+import { assertDefined } from '../../src/base/assert.ts';
 import type { ShardId } from '../../src/base/brand.ts';
 import type { Catalog } from '../../src/catalog/api.ts';
 import { catalogModel, createCatalog, storedObjects } from '../../src/catalog/api.ts';
-import { type Engine, openEngine } from '../../src/engine/api.ts';
+import { type Engine, openEngine, readRows } from '../../src/engine/api.ts';
 import { ManualClock } from '../../src/host/clock.ts';
 import type { Disk } from '../../src/host/files/disk.ts';
 import { nodeDisk } from '../../src/host/files/node-disk.ts';
@@ -23,12 +25,7 @@ import {
   objectReports,
   RejectedReports,
 } from '../../src/magnetic/api.ts';
-import {
-  type CrashPoint,
-  rowChanges,
-  TileScheduler,
-  type TileSettings,
-} from '../../src/maintenance/api.ts';
+import { type CrashPoint, TileScheduler, type TileSettings } from '../../src/maintenance/api.ts';
 import { TileWork } from '../../src/maintenance/scheduler/tile-work.ts';
 import {
   createMemoryStore,
@@ -36,7 +33,7 @@ import {
   type MemoryStore,
   openGenerations,
 } from '../../src/memory/api.ts';
-import type { ChangeRows } from '../../src/query/execute/api.ts';
+import type { ResultRow } from '../../src/query/execute/api.ts';
 import { registerFunctions } from '../../src/query/functions/register-functions.ts';
 import { LastValueCache, ObjectCache } from '../../src/scan/api.ts';
 import { decodeObject } from '../../src/scan/read/decode-object.ts';
@@ -44,8 +41,10 @@ import { addSlabConsumers } from '../../src/server/memory-budget.ts';
 import { guardOwnLog, openMetadata } from '../../src/substrate/metadata/api.ts';
 import { DirectoryObjects } from '../../src/substrate/objects/api.ts';
 import type { Log } from '../../src/substrate/wal/api.ts';
+import type { Transactions } from '../../src/transactions/api.ts';
 import { InProcessWorkers } from '../support/components/in-process-workers.ts';
 import { START_MS } from '../support/components/new-catalog.ts';
+import { newTransactions } from '../support/components/new-transactions.ts';
 import { seededRandom } from '../support/seeded-random.ts';
 import { InPlaceSealer } from './in-place-sealer.ts';
 import { MortalObjects } from './mortal-objects.ts';
@@ -132,7 +131,7 @@ export interface World {
   readonly work: TileWork;
   /** Like `work`, but as if the server had been started with other settings. */
   workWith(settings: Partial<TileSettings>): TileWork;
-  readonly changeRows: ChangeRows;
+  readonly transactions: Transactions;
   /** Runs the work that is due when the scheduler's timer fires. */
   beat(): void;
   /** The WAL. */
@@ -282,14 +281,16 @@ export async function openWorld(ground: Ground): Promise<World> {
     },
     work: workWith({}),
     workWith,
-    changeRows: rowChanges({
+    transactions: newTransactions({
       ...parts,
       clock,
       scheduler,
       timers,
-      keepsDeleted: true,
-      isOwned: () => true,
-      catalogBarrier: async () => {},
+      ingest,
+      engine: {
+        sqlOverFiles: () => async (sql) => (await readRows(ground.queryEngine, sql)) as ResultRow[],
+        rows: () => assertDefined<never>(undefined, 'a query engine'),
+      },
     }),
     log,
     faults,

@@ -109,6 +109,15 @@ const SERVER_RULES: readonly Rule[] = [
     },
   },
   {
+    name: 'rollback-failing',
+    runbook: 'rollback-failing',
+    find(values) {
+      if (!(values.of('tessera_rollbacks_failing') > 0)) return NOTHING;
+      const text = 'A failed statement cannot be rolled back, so its rows stay locked.';
+      return [[text, 'The log has the table and the reason, under "failed to roll back".']];
+    },
+  },
+  {
     name: 'view-failing',
     runbook: 'view-failing',
     isShared: true,

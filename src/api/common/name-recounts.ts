@@ -2,6 +2,7 @@
  * Counts the names without rows of a table that has run out of names
  * (catalog/tables/unused-names.ts).
  */
+
 import { LRUCache } from 'lru-cache';
 import type { Caller } from '../../base/caller.ts';
 import { DIMENSIONS_PER_RECORD_MAX } from '../../base/limits/write.ts';
@@ -15,7 +16,8 @@ import {
 } from '../../catalog/api.ts';
 import type { Clock } from '../../host/clock.ts';
 import { type Listing, labelSources, TableMetrics } from '../../promql/api.ts';
-import { metricsResponse, type QueryService } from '../../query/execute/api.ts';
+import type { QueryService } from '../../statements/api.ts';
+import { metricsResponse } from '../../statements/api.ts';
 
 interface RecountDeps {
   readonly catalog: AccountCatalog;

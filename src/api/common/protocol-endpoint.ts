@@ -13,7 +13,7 @@ import type { Clock } from '../../host/clock.ts';
 import { fencingTokensOf, isSentAgain } from '../../host/network/sent-again.ts';
 import type { BufferedRoute, HttpPage, RequestHead } from '../../http/buffered-route.ts';
 import type { RequestHeaders } from '../../http/route.ts';
-import type { QueryService } from '../../query/execute/api.ts';
+import type { QueryService } from '../../statements/api.ts';
 import type { Access } from './access.ts';
 import type { EndpointMetrics } from './metrics.ts';
 import type { NameRecounts } from './name-recounts.ts';

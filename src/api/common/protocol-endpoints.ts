@@ -7,7 +7,7 @@ import { systemTimers } from '../../host/timers.ts';
 import type { BufferedRoute } from '../../http/buffered-route.ts';
 import type { Route } from '../../http/route.ts';
 import type { Ingest } from '../../ingest/api.ts';
-import type { QueryService } from '../../query/execute/api.ts';
+import type { QueryService } from '../../statements/api.ts';
 import { influxEndpoints } from '../influx/endpoints.ts';
 import { pingAndQueryRoutes } from '../influx/ping-and-query.ts';
 import { otherMethodRoutes, otherSignalRoutes, otlpEndpoint } from '../otlp/endpoints.ts';

@@ -37,7 +37,7 @@ import {
   rowKeyParts,
   writeMicroTimes,
 } from '../../magnetic/api.ts';
-import { planSeal, type ThreadSealer, withViewRows } from '../../maintenance/api.ts';
+import { planSeal, type ThreadSealer } from '../../maintenance/api.ts';
 import type { MemoryStore } from '../../memory/api.ts';
 import { measuresOf } from '../../operators/api.ts';
 import type { ResultRow } from '../../query/execute/api.ts';
@@ -51,6 +51,7 @@ import {
   withinRetention,
 } from '../../scan/api.ts';
 import { generationsOf, type TileObject } from '../../tiles/api.ts';
+import { withViewRows } from '../../views/api.ts';
 import { timesIn } from './iceberg-schema.ts';
 import { type Period, WHOLE_TABLE } from './period.ts';
 

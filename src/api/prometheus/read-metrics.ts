@@ -2,7 +2,7 @@
 
 import { tableResource } from '../../base/caller.ts';
 import type { MetricsRequest } from '../../promql/api.ts';
-import { metricsResponse } from '../../query/execute/api.ts';
+import { metricsResponse } from '../../statements/api.ts';
 import type { RequestDeps } from '../common/protocol-endpoint.ts';
 import { withViewSeries } from './view-series.ts';
 

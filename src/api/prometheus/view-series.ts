@@ -3,6 +3,7 @@
  * other number or boolean is a metric with the name of its column. The first timestamp of a view is
  * the time, and rows without such a column hold for all time.
  */
+
 import { tableResource } from '../../base/caller.ts';
 import { validation } from '../../base/errors.ts';
 import { PROMQL_QUEUE_MS_DEFAULT, PROMQL_VIEW_VALUES_MAX } from '../../base/limits/promql.ts';
@@ -10,7 +11,6 @@ import { NAME_LABEL } from '../../base/rows/metric-names.ts';
 import { quotedName, quotedText } from '../../base/text/sql-quotes.ts';
 import { EARLIEST_MS } from '../../base/time/ms-ranges.ts';
 import { canHoldSamples, isDownsampled, shownColumns, type TableEntry } from '../../catalog/api.ts';
-import { pagesOf } from '../../jobs/api.ts';
 import {
   acceptedValues,
   type GivenSeries,
@@ -21,6 +21,7 @@ import {
   valueTest,
 } from '../../promql/api.ts';
 import { inRange, qualifiedName } from '../../query/execute/api.ts';
+import { resultRows } from '../../statements/api.ts';
 import type { RequestDeps } from '../common/protocol-endpoint.ts';
 
 type Reader = Pick<RequestDeps, 'caller' | 'catalog' | 'queries' | 'signal'>;
@@ -95,7 +96,7 @@ async function seriesOf(
     signal: signal(),
     queueMsMax: PROMQL_QUEUE_MS_DEFAULT,
   };
-  for await (const page of pagesOf(queries, statement)) {
+  for await (const page of resultRows(queries, statement)) {
     for (const [ms, ...cells] of page) {
       const keys = cells.splice(0, labels.length).map((cell) => `${cell ?? ''}`);
       for (const [at, cell] of cells.entries())

@@ -8,13 +8,15 @@
  *
  * The query is cancelled whenever the response ends before the last page.
  */
+
 import type { Caller } from '../../base/caller.ts';
 import { ServiceError } from '../../base/errors.ts';
 import { distinctNames } from '../../codecs/text/api.ts';
 import type { Exchange } from '../../http/exchange.ts';
 import { errorResponse } from '../../http/respond.ts';
 import type { SqlType } from '../../query/analyse/api.ts';
-import type { QueryResult, QueryService, ResultFraming } from '../../query/execute/api.ts';
+import type { QueryResult, ResultFraming } from '../../query/execute/api.ts';
+import type { QueryService } from '../../statements/api.ts';
 import type { ResultRequest } from './result-request.ts';
 import { finish, send } from './streamed-response.ts';
 

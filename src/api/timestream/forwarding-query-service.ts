@@ -2,6 +2,7 @@
  * A cluster member's query service, which forwards calls about a query to the member that started
  * it. AWS clients are forwarded earlier (forward-to-query-owner.ts); this handles other protocols.
  */
+
 import type { Caller } from '../../base/caller.ts';
 import { ServiceError } from '../../base/errors.ts';
 import type { Peers } from '../../cluster/api.ts';
@@ -9,11 +10,10 @@ import {
   type ColumnInfo,
   columnsOfInfo,
   type PageEncoding,
-  type QueryRequest,
   type QueryResult,
-  type QueryService,
   transcode,
 } from '../../query/execute/api.ts';
+import type { QueryRequest, QueryService } from '../../statements/api.ts';
 import { queryIdOf } from './forward-to-query-owner.ts';
 
 /** Another member's response to the Query operation, without its rows. */

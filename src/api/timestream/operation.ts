@@ -3,7 +3,9 @@
  * its dependencies, and throws failures as ServiceError, which respond.ts renders. All operations
  * are listed in operations/table.ts.
  */
+
 import type { AuditLog } from '../../access/api.ts';
+import type { TableRestores } from '../../backup/api.ts';
 import type { Caller, Origin } from '../../base/caller.ts';
 import type { Catalog } from '../../catalog/api.ts';
 import type { CellDirectory } from '../../cells/api.ts';
@@ -12,8 +14,7 @@ import type { Clock } from '../../host/clock.ts';
 import type { ReplyBody } from '../../http/send-reply.ts';
 import type { Ingest } from '../../ingest/api.ts';
 import type { QueryNotifications, QueryScheduler } from '../../jobs/api.ts';
-import type { TableRestores } from '../../maintenance/api.ts';
-import type { QueryService } from '../../query/execute/api.ts';
+import type { QueryService } from '../../statements/api.ts';
 import type { BucketsOf } from '../../substrate/buckets/api.ts';
 import type { RequestQueue } from './request-turns.ts';
 import type { DecodedWrite } from './write-records/decoded-write.ts';

@@ -1,14 +1,9 @@
 /** Implements DESCRIBE INPUT and DESCRIBE OUTPUT for prepared statements. */
+
 import type { Caller } from '../../base/caller.ts';
 import { CATALOG } from '../../query/analyse/api.ts';
-import {
-  columnsOf,
-  type FixedResult,
-  type PrepareOptions,
-  type QueryService,
-  sqlTypeOf,
-  type WireType,
-} from '../../query/execute/api.ts';
+import { columnsOf, type FixedResult, sqlTypeOf, type WireType } from '../../query/execute/api.ts';
+import type { PrepareOptions, QueryService } from '../../statements/api.ts';
 import type { DescribedText } from './session-statement.ts';
 import { trinoType } from './types.ts';
 

@@ -11,6 +11,7 @@
  *   failing         the time at which this page was first unavailable
  *   error, message  the statement has failed already
  */
+
 import type { Caller } from '../../base/caller.ts';
 import { ServiceError } from '../../base/errors.ts';
 import {
@@ -19,7 +20,7 @@ import {
   TRINO_QUEUE_MS_MAX,
 } from '../../base/limits/requests.ts';
 import type { HttpPage, RequestHead } from '../../http/buffered-route.ts';
-import type { QueryRequest } from '../../query/execute/api.ts';
+import type { QueryRequest } from '../../statements/api.ts';
 import { type EndpointDeps, refusalOf } from '../common/protocol-endpoint.ts';
 import { queryIdOf } from '../timestream/forward-to-query-owner.ts';
 import { described } from './described.ts';

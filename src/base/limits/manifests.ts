@@ -25,8 +25,6 @@ export const MANIFESTS_IN_USE_SHARE = 0.1;
 export const MANIFESTS_IN_USE_BYTES_MAX = 1024 * 1024 * 1024;
 /** Attempts of a read whose manifests are replaced while they are loaded. */
 export const MANIFEST_TRIES_MAX = 20;
-/** Manifests whose tiles one mutation may change. All their tiles return to memory. @public */
-export const MUTATION_MANIFESTS_MAX = 128;
 /** Time for which a tile stays in memory after a change, because compactions often follow. */
 export const TILE_RESIDENT_MS = 10 * 60_000;
 /**

@@ -55,10 +55,12 @@ export const FUTURE_DAYS_MAX = 73_000;
 // --- statements that change rows ---
 
 /**
- * Size of the metadata record of one mutation. An object takes about 400 bytes, so this is enough
- * for 2,000 objects, or two billion rows.
+ * A rollback commits its progress whenever it has passed objects whose entries in the catalog take
+ * this many bytes. An entry takes about 400, and the record has up to two for each object.
  */
-export const CHANGE_BYTES_MAX = 900_000;
+export const ROLLBACK_PART_BYTES = 200_000;
+/** Time for which a single server delays its start for rollbacks. They continue while it serves. */
+export const RECOVERY_AT_START_MS_MAX = 10_000;
 /** Attempts of a mutation whose objects are replaced concurrently. */
 export const CHANGE_TRIES_MAX = 20;
 /**

@@ -4,11 +4,18 @@
  * Ingest fails a whole write for some errors of a single record, such as an invalid name. Those are
  * checked here, once per series and per set of present values, and reject only their rows.
  */
+
 import type { BytesCache } from '../../base/bytes/bytes-cache.ts';
 import type { BatchColumn, ColumnReader } from '../../codecs/columns/api.ts';
 import { nextTurn } from '../../host/timers.ts';
-import { type BatchWriter, type RecordBatch, Series, typeCode } from '../../ingest/api.ts';
-import { MeasureShapes, type ShapeNode } from '../measure-shapes.ts';
+import {
+  type BatchWriter,
+  MeasureShapes,
+  type RecordBatch,
+  Series,
+  type ShapeNode,
+  typeCode,
+} from '../../ingest/api.ts';
 import { NOTHING_MEASURED } from './csv-records.ts';
 
 /** Bytes of series that are decoded before yielding to the event loop. */

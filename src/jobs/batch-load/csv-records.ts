@@ -25,16 +25,17 @@ import {
   BIGINT,
   DimensionSet,
   DOUBLE,
+  MeasureShapes,
   MULTI,
   type RecordBatch,
   readValue,
   SCALAR_SHAPES,
+  type ShapeNode,
   TIMESTAMP,
   typeName,
   VARCHAR,
 } from '../../ingest/api.ts';
 import type { Cells } from '../../memory/api.ts';
-import { MeasureShapes, type ShapeNode } from '../measure-shapes.ts';
 import type { LoadPlan, PlannedMeasure } from './load-plan.ts';
 
 interface Series {

@@ -38,6 +38,7 @@ import type { Clock } from '../../host/clock.ts';
 import type { Timers } from '../../host/timers.ts';
 import { nextTurn } from '../../host/timers.ts';
 import type { BatchWriter, Ingest } from '../../ingest/api.ts';
+import { LoadStopped, loadWriter } from '../../ingest/api.ts';
 import {
   BucketError,
   type BucketFile,
@@ -49,8 +50,6 @@ import { asUtf8, type FileHead, readHead, UTF_8 } from './file-head.ts';
 import { LoadErrors } from './load-errors.ts';
 import { type LoadPlan, planOf, sourcesOf } from './load-plan.ts';
 import { putLoadReport } from './load-report.ts';
-import { LoadStopped } from './load-stopped.ts';
-import { loadWriter } from './load-writer.ts';
 import { escapesByBackslash, type UnloadedFile, unloadedFile } from './unloaded-file.ts';
 import { DecompressionError, isGzip, unpacked } from './unpacked.ts';
 

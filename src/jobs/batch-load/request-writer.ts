@@ -1,11 +1,12 @@
 /** Writes the records of a LoadRows or LoadColumns batch, and collects the outcome of each row. */
+
 import { assertDefined } from '../../base/assert.ts';
 import { ServiceError } from '../../base/errors.ts';
 import { LOAD_ROWS_REJECTED_MAX } from '../../base/limits/batch-load.ts';
 import type { TableEntry } from '../../catalog/api.ts';
 import type { BatchWriter, Ingest } from '../../ingest/api.ts';
+import { loadWriter } from '../../ingest/api.ts';
 import { NOTHING_MEASURED } from './csv-records.ts';
-import { loadWriter } from './load-writer.ts';
 
 export interface LoadTarget {
   readonly accountId: string;

@@ -1,4 +1,5 @@
 /** When runs are made, and what happens to those that were missed, stopped or not recorded. */
+
 import { setImmediate } from 'node:timers/promises';
 import { Registry } from 'prom-client';
 import { beforeEach, describe, expect, test, vi } from 'vitest';
@@ -14,7 +15,8 @@ import { SCHEDULED_RUN_TRIES_MAX, SCHEDULED_RUNS_MISSED_MAX } from '../../base/l
 import type { Catalog, ScheduledQueryEntry } from '../../catalog/api.ts';
 import type { Clock, ManualClock } from '../../host/clock.ts';
 import { systemTimers } from '../../host/timers.ts';
-import type { QueryRequest, QueryService } from '../../query/execute/api.ts';
+import type { QueryEngine } from '../../query/execute/api.ts';
+import type { QueryRequest, QueryService } from '../../statements/api.ts';
 import { QueryNotifications } from '../notifications/query-notifications.ts';
 import { QueryScheduler, type QuerySchedulerOptions } from './query-scheduler.ts';
 
@@ -61,7 +63,8 @@ function scheduler(
     random: seededRandom(1),
     queries: { query } as unknown as QueryService,
     ingest: {} as never,
-    writeAtomically: () => Promise.reject(new Error('there is no target')),
+    transactions: { run: () => Promise.reject(new Error('there is no target')) },
+    engine: {} as QueryEngine,
     viewObjects: {
       write: () => Promise.resolve(),
       writeSeries: () => Promise.resolve(),

@@ -24,6 +24,7 @@ import type { ScheduledQueryEntry } from '../../catalog/api.ts';
 import type { Logger } from '../../host/logger.ts';
 import type { Registry } from '../../host/metrics/metrics.ts';
 import type { Timers } from '../../host/timers.ts';
+import { StaleViews, type StaleViewsOptions } from '../../views/stale-views.ts';
 import { JobRunner } from '../job-runner.ts';
 import {
   type ScheduledRunCounter,
@@ -39,7 +40,6 @@ import {
   runScheduledQuery,
   type ScheduledRunDeps,
 } from './scheduled-run.ts';
-import { StaleViews, type StaleViewsOptions } from '../../views/stale-views.ts';
 
 /** Delay before retrying a run that could not be executed or recorded. */
 const RETRY_MS = 30_000;

@@ -4,11 +4,12 @@
  *
  *   <ObjectKeyPrefix>/<query>/<invocation, s>/<AUTO|MANUAL>/<trigger, ms>/<report id>
  */
+
 import type { ScheduledQueryEntry, ScheduledRun } from '../../catalog/api.ts';
+import type { TypedRecord } from '../../ingest/api.ts';
 import { MULTI, WIRE_TYPES } from '../../ingest/api.ts';
 import { keyUnder, type ReportSink } from '../../magnetic/api.ts';
 import { formatDouble } from '../../query/functions/api.ts';
-import type { TypedRecord } from '../typed-records.ts';
 
 export interface RunError {
   readonly reason: string;

@@ -10,29 +10,21 @@
  * An aborted run is not recorded and is retried. An append-only target has no versions, so there a
  * run is a statement, of which one attempt is committed.
  */
+
 import { type Caller, type CreatorOf, tableResource } from '../../base/caller.ts';
 import { isTransient, ServiceError } from '../../base/errors.ts';
 import { SCHEDULED_ERRORS_REPORTED_MAX } from '../../base/limits/catalog.ts';
 import type { Catalog, RunStatus, ScheduledQueryEntry, ScheduledRun } from '../../catalog/api.ts';
 import type { Clock } from '../../host/clock.ts';
 import { type Random, randomHex } from '../../host/random.ts';
-import {
-  BatchWriter,
-  type Ingest,
-  type RecordBatch,
-  type WriteSettings,
-} from '../../ingest/api.ts';
+import type { TypedRecord } from '../../ingest/api.ts';
+import { addRecord, BatchWriter, type Ingest, type RecordBatch } from '../../ingest/api.ts';
 import type { ReportSink } from '../../magnetic/api.ts';
 import type { ResultColumn } from '../../query/analyse/api.ts';
-import {
-  type QueryService,
-  type ResultRow,
-  scalarText,
-  valuesOf,
-} from '../../query/execute/api.ts';
+import { type ResultRow, scalarText, valuesOf } from '../../query/execute/api.ts';
 import { bindParameter, withDefaultOrder } from '../../query/parse/api.ts';
-import type { WriteAtomically } from '../../transactions/atomic-write.ts';
-import { addRecord, type TypedRecord } from '../typed-records.ts';
+import type { QueryService } from '../../statements/api.ts';
+import type { AppendedRows, Transactions } from '../../transactions/api.ts';
 import { putReport, type RunError } from './run-report.ts';
 import { InvalidRowError, TargetRecords } from './target-records.ts';
 
@@ -40,7 +32,7 @@ export interface ScheduledRunDeps {
   readonly catalog: Catalog;
   readonly queries: QueryService;
   readonly ingest: Pick<Ingest, 'write' | 'delayResponse'>;
-  readonly writeAtomically: WriteAtomically;
+  readonly transactions: Pick<Transactions, 'run'>;
   readonly creatorOf: CreatorOf;
   readonly reports: ReportSink;
   readonly clock: Clock;
@@ -93,6 +85,9 @@ export async function runScheduledQuery(
   return { run: await work.reported(), disables: false, mayPass: false };
 }
 
+/** Rows go straight to the table, or into a transaction if a retry would store them twice. */
+type Destination = Pick<Ingest, 'write'> & Partial<Pick<AppendedRows, 'settings'>>;
+
 class RunWork {
   readonly #query: ScheduledQueryEntry;
   readonly #context: RunContext;
@@ -114,19 +109,20 @@ class RunWork {
   }
 
   async run(): Promise<void> {
-    const { catalog, random, writeAtomically } = this.#deps;
-    const { accountId, trigger, invocationMs } = this.#context;
+    const { catalog, ingest, transactions } = this.#deps;
+    const { accountId, trigger, invocationMs, signal } = this.#context;
     const table = catalog.forAccount(accountId).findTable(this.#target());
     if (!table?.schema.kind.keepsEqualRows) {
       const target = this.#query.definition.targetConfiguration?.timestreamConfiguration;
-      return void (await this.#writeRows({}, target?.dimensionMappings.length === 0));
+      return await this.#writeRows(ingest, target?.dimensionMappings.length === 0);
     }
     const key = trigger === 'AUTO' ? `${this.#query.id} ${invocationMs}` : undefined;
-    const attempt = { id: randomHex(random, 10).toUpperCase(), table: table.id, key };
+    const request = { key, keyLastsMs: Number.POSITIVE_INFINITY, signal };
     try {
-      this.#stats.recordsIngested = await writeAtomically(attempt, (as) =>
-        this.#writeRows(as, true),
+      const { rows } = await transactions.run(request, async (transaction) =>
+        this.#writeRows(await transaction.append(table), true),
       );
+      this.#stats.recordsIngested = rows;
     } catch (error) {
       this.#stats.recordsIngested = 0;
       throw error;
@@ -138,17 +134,15 @@ class RunWork {
     return { database: target?.databaseName ?? '', table: target?.tableName ?? '' };
   }
 
-  /** Resolves with the number of records that were stored. */
-  async #writeRows(settings: Partial<WriteSettings>, appends: boolean): Promise<number> {
+  async #writeRows(to: Destination, appends: boolean): Promise<void> {
     const writer = new BatchWriter({
       ...this.#target(),
       version: BigInt(this.#triggerMs),
-      settings: { rules: 'timestream', ...settings },
-      write: (batch) => this.#write(batch),
+      settings: { rules: 'timestream', ...to.settings },
+      write: (batch) => this.#write(batch, to),
     });
     await this.#copyRows(writer, appends).finally(() => writer.close());
     await writer.settled();
-    return this.#stats.recordsIngested;
   }
 
   async #copyRows(writer: BatchWriter, appends: boolean): Promise<void> {
@@ -240,11 +234,11 @@ class RunWork {
     return this.#deps.creatorOf(this.#context.accountId, creator, `scheduled query ${id}`);
   }
 
-  async #write(batch: RecordBatch): Promise<void> {
+  async #write(batch: RecordBatch, to: Destination): Promise<void> {
     const { ingest } = this.#deps;
     const caller = this.#caller();
     caller.require('timestream:WriteRecords', tableResource(batch));
-    const outcome = await ingest.write(batch, caller.accountId);
+    const outcome = await to.write(batch, caller.accountId);
     const rejected = outcome.kind === 'rejected' ? outcome.rejected : [];
     for (const { recordIndex: row, reason } of rejected) {
       const [series, shape, time] = [batch.series[row]!, batch.shapes[row]!, batch.time.i64[row]!];

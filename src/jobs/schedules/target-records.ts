@@ -9,13 +9,17 @@
  * the row or that of the column. NULL values are left out, and so is a record that has nothing
  * else.
  */
+
 import type { MixedMapping, ScalarValueType, ScheduledTarget } from '../../catalog/api.ts';
 import { UNNAMED } from '../../codecs/columns/api.ts';
+import type { TypedRecord } from '../../ingest/api.ts';
 import {
   BIGINT,
   BOOLEAN,
   DOUBLE,
+  MeasureShapes,
   type MeasureValue,
+  RecentSeries,
   readValue,
   typeCode,
 } from '../../ingest/api.ts';
@@ -24,8 +28,6 @@ import type { ResultColumn } from '../../query/analyse/api.ts';
 import { type ResultRow, scalarText } from '../../query/execute/api.ts';
 import { parseTimestamp } from '../../query/functions/api.ts';
 import { attributeName, mappingsOf } from '../measure-mappings.ts';
-import { MeasureShapes } from '../measure-shapes.ts';
-import { RecentSeries, type TypedRecord } from '../typed-records.ts';
 
 interface BoundMapping extends MixedMapping {
   readonly sources: readonly { readonly column: string; readonly type: ScalarValueType }[];

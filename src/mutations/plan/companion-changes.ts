@@ -25,16 +25,20 @@ import {
   sealedSpans,
 } from '../../catalog/api.ts';
 import { keepsLabel, keepsMeasureNames, TableMetrics } from '../../promql/api.ts';
-import type { AnalysedChange, NamedChange, Relation, TableRef } from '../../query/analyse/api.ts';
-import { literal } from '../../query/analyse/build.ts';
-import type { ColumnRef } from '../../query/analyse/schema-lookup.ts';
-import { mapInputs, walk } from '../../query/analyse/tree.ts';
-import type { ColumnId, ScanColumn } from '../../query/analyse/typed.ts';
-import { formatTimestamp } from '../../query/functions/format-time.ts';
+import type {
+  AnalysedChange,
+  ColumnId,
+  ColumnRef,
+  NamedChange,
+  Relation,
+  ScanColumn,
+  TableRef,
+} from '../../query/analyse/api.ts';
+import { literal, mapInputs, walk } from '../../query/analyse/api.ts';
+import { formatTimestamp } from '../../query/functions/api.ts';
 import type { PlanContext } from '../../query/plan/api.ts';
-import { columnOf } from '../../query/plan/new-expressions.ts';
-import { scansOf } from '../../query/plan/scan-plan.ts';
-import type { CatalogLookup } from '../../query/resolve/catalog-lookup.ts';
+import { columnOf, scansOf } from '../../query/plan/api.ts';
+import type { CatalogLookup } from '../../query/resolve/api.ts';
 import { type Mutation, planMutation } from './plan-mutation.ts';
 
 interface Planned {
@@ -46,15 +50,22 @@ interface Planned {
   readonly context: PlanContext;
 }
 
-/** Returns the mutations that go with a planned one. Throws ValidationException. */
-export function planCompanions(
+/** Plans a statement, with the mutations that go with its own. Throws ValidationException. */
+export function planWithCompanions(
+  change: AnalysedChange | NamedChange,
+  lookup: CatalogLookup,
+  context: PlanContext,
+): Mutation {
+  const mutation = planMutation(change, lookup, context);
+  return { ...mutation, companions: planCompanions(change, mutation, lookup, context) };
+}
+
+function planCompanions(
   change: AnalysedChange | NamedChange,
   mutation: Mutation,
   lookup: CatalogLookup,
   context: PlanContext,
 ): readonly Mutation[] {
-  // The server's own steps roll back an INSERT, which has reached no companion.
-  if (lookup.stepOn !== undefined) return [];
   const markers = [markersOf(change.table)].filter((name) => lookup.entry(name));
   const views = downsampledViews(lookup.state, mutation.table);
   if ('target' in change) {

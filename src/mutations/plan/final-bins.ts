@@ -2,6 +2,7 @@
  * Restricts DELETE and UPDATE of a materialized view to its final bins. The others would be
  * computed again, which would undo the change.
  */
+
 import { validation } from '../../base/errors.ts';
 import { overlaps, without, withoutAll } from '../../base/numbers/intervals.ts';
 import { EARLIEST_MS, floorMs, type MsRange, msRangeOf } from '../../base/time/ms-ranges.ts';
@@ -19,7 +20,7 @@ import {
   storedRetention,
   type TableEntry,
 } from '../../catalog/api.ts';
-import { formatTimestamp } from '../../query/functions/format-time.ts';
+import { formatTimestamp } from '../../query/functions/api.ts';
 
 /** Throws ValidationException, with the condition that works. */
 export function requireFinalBins(

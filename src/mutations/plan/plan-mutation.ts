@@ -18,9 +18,10 @@ import { assert, assertDefined } from '../../base/assert.ts';
 import type { Nanos } from '../../base/brand.ts';
 import { RowsLocked, type ServiceError, validation } from '../../base/errors.ts';
 import { LOAD_COLUMN_NAME, REPLACED_COLUMN_NAME } from '../../base/rows/hidden-columns.ts';
-import { quotedName, quotedText } from '../../base/text/sql-quotes.ts';
+import { quotedText } from '../../base/text/sql-quotes.ts';
 import { ALL_TIMES, type RowBounds } from '../../base/types.ts';
-import type { TableEntry, TypeChange } from '../../catalog/api.ts';
+import type { OpenInsert, TableEntry, TypeChange } from '../../catalog/api.ts';
+import { stateWithTable } from '../../catalog/api.ts';
 import {
   LOAD,
   objectColumn,
@@ -28,23 +29,22 @@ import {
   REPLACED_BY,
   textLiterals,
 } from '../../magnetic/api.ts';
-import { withinRetention } from '../../scan/api.ts';
 import {
   type AnalysedChange,
   analyse,
-  type Definition,
-  type Insertion,
   type NamedChange,
-  noteOn,
   type TableRef,
 } from '../../query/analyse/api.ts';
-import { formatTimestamp } from '../../query/functions/format-time.ts';
+import { qualifiedName } from '../../query/execute/api.ts';
+import { formatTimestamp } from '../../query/functions/api.ts';
 import { parseStatement } from '../../query/parse/api.ts';
 import type { PlanContext } from '../../query/plan/api.ts';
-import { CatalogLookup } from '../../query/resolve/catalog-lookup.ts';
-import { columnsOf, type FixedResult } from '../../query/results/fixed-pages.ts';
+import { CatalogLookup } from '../../query/resolve/api.ts';
+import { withinRetention } from '../../scan/api.ts';
+import type { Replacement } from '../replacement.ts';
 import { requireFinalBins } from './final-bins.ts';
 import { planTypeChange } from './plan-type-change.ts';
+import type { RowTimes } from './selected-rows.ts';
 import { type FileOfRows, rowKeyOf, type SelectedRows, selectedRows } from './selected-rows.ts';
 
 export interface Mutation {
@@ -66,6 +66,8 @@ export interface Mutation {
   readonly typeChange?: TypeChange;
   /** The same change of other tables that have its series (companion-changes.ts). */
   readonly companions?: readonly Mutation[];
+  /** Objects that the commit adds, in place of the rows that the steps delete. */
+  readonly replacement?: Replacement;
   /** The dimensions that it takes for NULL, because the table did not have them. */
   readonly absentDimensions?: readonly string[];
 }
@@ -86,37 +88,6 @@ export interface Precondition {
   errorFor(value: string, object: FileOfRows): ServiceError;
 }
 
-/** The columns of the result of a statement that alters a table, which is always true. */
-export const ALTER_COLUMNS: FixedResult['columns'] = [
-  { name: 'result', type: { kind: 'boolean' } },
-];
-
-export function mutationColumns({
-  kind,
-  returnsId,
-}: AnalysedChange | NamedChange): FixedResult['columns'] {
-  if (kind === 'drop-measure' || kind === 'set-data-type') return ALTER_COLUMNS;
-  return columnsOf({
-    rows: 'bigint',
-    ...(kind === 'undo-import' && { restored_rows: 'bigint' }),
-    ...(returnsId && { mutation_id: 'varchar' }),
-  });
-}
-
-export function insertColumns({ returnsId, creates }: Insertion): FixedResult['columns'] {
-  const columns = columnsOf({ rows: 'bigint', ...(returnsId && { mutation_id: 'varchar' }) });
-  return [...columns, ...noteColumns(creates)];
-}
-
-export function definitionColumns(definition: Definition): FixedResult['columns'] {
-  return [...ALTER_COLUMNS, ...noteColumns(definition)];
-}
-
-/** The result of a definition has a last column `note` only if there is something to say. */
-function noteColumns(definition: Definition | undefined): FixedResult['columns'] {
-  return noteOn(definition) === undefined ? [] : columnsOf({ note: 'varchar' });
-}
-
 /**
  * Throws ValidationException. The caller's permissions have been checked by then. A view that
  * changes together with its source does so before `untilTime`, whether its bins are final or not.
@@ -131,9 +102,9 @@ export function planMutation(
   const table = assertDefined(lookup.entry(name), 'the table of a mutation');
   if (!('target' in change)) {
     const { isPermanent } = change;
-    const isServerStep = lookup.stepOn !== undefined;
-    const selected = selectedRows(change, lookup, context, untilTime);
-    if (!isServerStep && kind !== 'undelete' && untilTime === undefined)
+    const times = untilTime === undefined ? ALL_TIMES : { ...ALL_TIMES, untilTime };
+    const selected = selectedRows(change, lookup, context, times);
+    if (kind !== 'undelete' && untilTime === undefined)
       requireFinalBins(lookup.state, table, selected.request, context.nowNanos);
     if (selected.changedDimensions.length > 0) {
       // Rows of any series may have one of the new keys.
@@ -141,14 +112,13 @@ export function planMutation(
       return { kind, name, table, isPermanent, request, steps: [selected, hasUniqueKeys(request)] };
     }
     const common = { kind, name, table, isPermanent, request: selected.request };
-    if (isServerStep) return { ...common, steps: [{ ...selected, isPermanent: true }] };
     if (kind === 'undelete') return { ...common, steps: [selected] };
     return { ...common, steps: [isNotLocked(selected), { ...selected, skipsUncommitted: true }] };
   }
   if (table.view !== undefined && kind !== 'undelete-mutation') {
     throw validation(`${name.database}.${name.table} is a view, and this statement needs a table.`);
   }
-  const plan = stepPlanner(name, lookup, context);
+  const plan = stepPlanner(table, context);
   const { target } = change;
   const common = { kind, name, table, isPermanent: false };
   if (kind === 'set-data-type') {
@@ -166,41 +136,78 @@ export function planMutation(
       ...common,
       undoneLoad: target,
       request,
-      steps: [
-        notReplacedSince(target, request),
-        { ...remove, isPermanent: lookup.stepOn !== undefined },
-        restore,
-      ],
+      steps: [notReplacedSince(target, request), remove, restore],
     };
   }
-  if (!table.schema.measures.has(target)) throw validation(`Measure '${target}' does not exist`);
-  const condition = `measure_name = ${quotedText(target)}`;
-  const discard = { ...plan('DELETE', condition), isPermanent: true };
-  // Materialized views would change if expired rows were discarded.
-  const visible = table.dependents
-    ? discard.request
-    : withinRetention(discard.request, table, context.nowNanos);
-  const steps = [hasNoRows(target, visible), discard];
-  return {
-    ...common,
-    request: discard.request,
-    steps,
-    droppedMeasure: target,
-    excludesWriters: lookup.stepOn !== undefined,
-  };
+  return planDropMeasure(table, target, context);
 }
 
-function stepPlanner(name: TableRef, { state }: CatalogLookup, context: PlanContext) {
+/**
+ * Plans one part of a rollback: the rows of an aborted transaction that have these times are removed
+ * for good, and those that they have replaced return.
+ */
+export function planRollback(
+  table: TableEntry,
+  { id, isUpsert }: Pick<OpenInsert, 'id' | 'isUpsert'>,
+  times: RowTimes,
+  context: PlanContext,
+): Mutation {
+  const plan = stepPlanner(table, context, times);
+  const remove = {
+    ...plan('DELETE', `${LOAD_COLUMN_NAME} = ${quotedText(id)}`),
+    isPermanent: true,
+  };
+  const common = { ...mutationOf(table), request: remove.request };
+  if (!isUpsert) return { ...common, kind: 'delete', steps: [remove] };
+  const restore = plan('UNDELETE', `${REPLACED_COLUMN_NAME} = ${quotedText(id)}`);
+  return { ...common, kind: 'undo-import', steps: [remove, restore] };
+}
+
+/** Plans DROP MEASURE for a rollback, which must not take the name from a client that is writing. */
+export function planUnusedMeasure(table: TableEntry, name: string, context: PlanContext): Mutation {
+  return { ...planDropMeasure(table, name, context), excludesWriters: true };
+}
+
+/** Plans the exchange of all rows of some times for other objects. The old rows are not kept. */
+export function planReplacement(
+  table: TableEntry,
+  replacement: Replacement,
+  context: PlanContext,
+): Mutation {
+  const [fromTime, untilTime] = replacement.times.map((ms) => BigInt(ms) * 1_000_000n);
+  const times = { fromTime, untilTime } as RowTimes;
+  const remove = { ...stepPlanner(table, context, times)('DELETE', 'true'), isPermanent: true };
+  const { request } = remove;
+  return { ...mutationOf(table), kind: 'delete', request, steps: [remove], replacement };
+}
+
+function planDropMeasure(table: TableEntry, name: string, context: PlanContext): Mutation {
+  if (!table.schema.measures.has(name)) throw validation(`Measure '${name}' does not exist`);
+  const condition = `measure_name = ${quotedText(name)}`;
+  const discard = { ...stepPlanner(table, context)('DELETE', condition), isPermanent: true };
+  const { request } = discard;
+  // Materialized views would change if expired rows were discarded.
+  const visible = table.dependents ? request : withinRetention(request, table, context.nowNanos);
+  const steps = [hasNoRows(name, visible), discard];
+  return { ...mutationOf(table), kind: 'drop-measure', request, steps, droppedMeasure: name };
+}
+
+function mutationOf(table: TableEntry): Pick<Mutation, 'table' | 'name' | 'isPermanent'> {
+  return { table, name: { database: table.database, table: table.name }, isPermanent: false };
+}
+
+/** Returns a function that plans a step from a condition, which may name the hidden columns. */
+function stepPlanner(table: TableEntry, context: PlanContext, times: RowTimes = ALL_TIMES) {
   const lookup = new CatalogLookup(
-    state,
+    stateWithTable(table),
     { require: () => {} },
     { hasLoads: true, viewsAs: 'stored' },
   );
-  const table = `${quotedName(name.database)}.${quotedName(name.table)}`;
   return (verb: 'DELETE' | 'UNDELETE', condition: string) => {
-    const statement = analyse(parseStatement(`${verb} FROM ${table} WHERE ${condition}`), lookup);
+    const tree = parseStatement(`${verb} FROM ${qualifiedName(table)} WHERE ${condition}`);
+    const statement = analyse(tree, lookup);
     assert(statement.kind === 'change', 'a step changes rows');
-    return selectedRows(statement.change, lookup, context);
+    return selectedRows(statement.change, lookup, context, times);
   };
 }
 

@@ -5,6 +5,7 @@
  *     column     SET <new column> = CAST(x …) WHERE x IS NOT NULL
  *     measure    SET measure_value::new = CAST(…), measure_value::old = NULL WHERE measure_name = …
  */
+
 import { assert, assertDefined } from '../../base/assert.ts';
 import { validation } from '../../base/errors.ts';
 import { FORMER_NAMES_MAX } from '../../base/limits/catalog.ts';
@@ -12,10 +13,10 @@ import { quotedName, quotedText } from '../../base/text/sql-quotes.ts';
 import type { StoredType } from '../../base/types.ts';
 import type { TableEntry, TableSchema, TypeChange } from '../../catalog/api.ts';
 import { analyse, type NamedChange } from '../../query/analyse/api.ts';
+import { qualifiedName } from '../../query/execute/api.ts';
 import { type Change, type Expression, parseStatement } from '../../query/parse/api.ts';
 import type { PlanContext } from '../../query/plan/api.ts';
-import { CatalogLookup } from '../../query/resolve/catalog-lookup.ts';
-import { qualifiedName } from '../../query/resolve/view-queries.ts';
+import { CatalogLookup } from '../../query/resolve/api.ts';
 import { type SelectedRows, selectedRows } from './selected-rows.ts';
 
 /** No client can use this name, because of its prefix. */

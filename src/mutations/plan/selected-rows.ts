@@ -11,6 +11,7 @@
 import { assertDefined } from '../../base/assert.ts';
 import type { Nanos } from '../../base/brand.ts';
 import { FastPaths } from '../../base/fast-paths.ts';
+import { larger, smaller } from '../../base/numbers/arithmetic.ts';
 import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../../base/rows/hidden-columns.ts';
 import { renderSql } from '../../base/text/sql-template.ts';
 import { ALL_TIMES, type RowBounds } from '../../base/types.ts';
@@ -26,10 +27,12 @@ import {
 } from '../../magnetic/api.ts';
 import { contentOf } from '../../operators/api.ts';
 import type { AnalysedChange } from '../../query/analyse/api.ts';
+import { ScannedTable } from '../../query/execute/api.ts';
 import { lowerQuery } from '../../query/lower/api.ts';
-import { ScannedTable } from '../../query/physical/scanned-table.ts';
 import { columnName, type PlanContext, planQuery } from '../../query/plan/api.ts';
-import type { CatalogLookup } from '../../query/resolve/catalog-lookup.ts';
+import type { CatalogLookup } from '../../query/resolve/api.ts';
+
+export type RowTimes = Pick<RowBounds, 'fromTime' | 'untilTime'>;
 
 /** An object whose file is available locally. */
 export interface FileOfRows extends ReadableObject {
@@ -93,13 +96,13 @@ const BIGINT = { kind: 'bigint' } as const;
 
 /**
  * Expired rows are selected too as long as they are stored, because materialized views read them,
- * and a longer retention shows them again.
+ * and a longer retention shows them again. `times` narrows the statement's own condition.
  */
 export function selectedRows(
   change: AnalysedChange,
   lookup: CatalogLookup,
   { nowNanos, fastPaths }: PlanContext,
-  untilTime = ALL_TIMES.untilTime,
+  times: RowTimes = ALL_TIMES,
 ): SelectedRows {
   const { kind, values, isPermanent } = change;
   const position = { id: change.lastColumn + 1, type: BIGINT };
@@ -123,8 +126,11 @@ export function selectedRows(
     ALL_TIMES.fromTime,
   );
   const { retention } = assertDefined(lookup.entry(change.table), 'the table');
-  const request =
-    untilTime < scanned.request.untilTime ? { ...scanned.request, untilTime } : scanned.request;
+  const request = {
+    ...scanned.request,
+    fromTime: larger(scanned.request.fromTime, times.fromTime) as Nanos,
+    untilTime: smaller(scanned.request.untilTime, times.untilTime) as Nanos,
+  };
   const held = scanned.columns.map(({ source }) => contentOf(source));
   const items = scanned.columns.map((column, at) => {
     return `${objectColumn(held[at]!).name} AS ${column.name}`;

@@ -363,5 +363,8 @@ function inferParameters(
   return [...types].map(([name, type]) => ({ name, type }));
 }
 
+export { literal } from './build.ts';
 export { binnedColumn, withInstantBins } from './expressions/bin-grids.ts';
 export type { TableField } from './schema-lookup.ts';
+export { mapInputs, walk } from './tree.ts';
+export type { ColumnId, ScanColumn } from './typed.ts';

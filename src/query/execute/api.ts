@@ -1,5 +1,6 @@
 /** Public interface of query execution. */
 
+export { ScannedTable } from '../physical/scanned-table.ts';
 export { CHANGE_ACTIONS } from '../resolve/analyse-allowed.ts';
 export { inRange, qualifiedName, timeColumnOf } from '../resolve/view-queries.ts';
 export { arrowFraming } from '../results/encoding/arrow/arrow-stream.ts';
@@ -15,43 +16,25 @@ export { type PageEncoding, transcode, WIRE_ENCODINGS } from '../results/encodin
 export { parquetFraming } from '../results/encoding/parquet-pages.ts';
 export { type ResultRow, scalarText, valuesOf } from '../results/encoding/typed-values.ts';
 export { columnsOf, type FixedResult } from '../results/fixed-pages.ts';
-export type {
-  ChangeRows,
-  ChangeTable,
-  MutationResult,
-  RowsChange,
-  ViewObjects,
-  ViewReplacement,
-} from '../../mutations/change-rows.ts';
-export {
-  keyCollision,
-  type MutationStep,
-  measureInUse,
-  type Precondition,
-  sharedKeyQuery,
-} from '../../mutations/plan/plan-mutation.ts';
-export type { FileOfRows, SelectedRows } from '../../mutations/plan/selected-rows.ts';
-export type { BackupReport, MemberReport } from '../../statements/show/present-rows.ts';
-export type {
-  InsertRequest,
-  InsertResult,
-  StatementSender,
-  TableStatements,
-} from '../../statements/table-statements.ts';
-export { writePart } from './service/unload-parts.ts';
-export type { PrepareOptions } from '../../statements/validate-statement.ts';
-export { type ValidatedStatement, validateStatement } from '../../statements/validate-statement.ts';
+export { queryOf } from './prepare/inner-query.ts';
+export type { PreparedQuery } from './prepare/open-statement.ts';
+export type { FixedStatement, OtherStatement } from './prepare/plan-statement.ts';
+export type { PreparedStatement } from './prepare/prepare-statement.ts';
 export { workerPoolMetrics } from './run/metrics.ts';
 export { WorkerPool, type WorkerPoolOptions } from './run/worker-pool.ts';
+export { errorOfBucket, errorOfFailure, timeoutError } from './service/client-errors.ts';
+export { ClientTokens, PageTokens } from './service/client-tokens.ts';
 export { type QueryMetrics, queryMetrics } from './service/metrics.ts';
-export { metricsResponse } from './service/metrics-response.ts';
-export type { QueryInsights } from '../../statements/service/query-insights.ts';
+export type { ExecuteSql, OwnRead } from './service/query-engine.ts';
+export { QueryEngine } from './service/query-engine.ts';
+export type { QueryInsights, ScanInsights } from './service/query-insights.ts';
+export { scanInsights } from './service/query-insights.ts';
 export type { QueryResult } from './service/query-result.ts';
-export {
-  createQueryService,
-  type QueryRequest,
-  type QueryService,
-} from '../../statements/service/query-service.ts';
+export type { ConsumeRows } from './service/statement-pages.ts';
+export { StatementPages } from './service/statement-pages.ts';
+export type { PreparerOptions, StatementRequest } from './service/statement-preparer.ts';
+export { StatementPreparer } from './service/statement-preparer.ts';
+export { writePart } from './service/unload-parts.ts';
 export { SmallQueries, type SmallQueriesOptions } from './threads/small-queries.ts';
-export type { SnapshotLender } from './threads/snapshot-lender.ts';
+export { SnapshotLender } from './threads/snapshot-lender.ts';
 export type { KeptResult, LentSnapshot, SnapshotLoan, TableCopy } from './threads/snapshot-loan.ts';

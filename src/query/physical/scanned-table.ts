@@ -43,7 +43,7 @@ export class ScannedTable {
     this.request = plan.table.includesExpired
       ? bounds
       : withinRetention(bounds, this.table, nowNanos);
-    this.seesUncommitted = lookup.stepOn === this.table.id;
+    this.seesUncommitted = lookup.showsUncommitted;
   }
 
   /** The columns that the scan has in SQL. */

@@ -10,7 +10,7 @@ export { foldToNanos } from './fold.ts';
 export { type Probe, probeOf } from './join-keys.ts';
 export { seriesFiltersOf } from './kernel-filter.ts';
 export type { PlannedKernel } from './kernel-rule.ts';
-export { operationOf } from './new-expressions.ts';
+export { columnOf, operationOf } from './new-expressions.ts';
 export type { PlanContext } from './plan-context.ts';
 export { planQuery, planQueryInSteps, type QueryPlan, sqlPlan } from './plan-query.ts';
 export { conjunctsOf, isComparison } from './predicate.ts';
@@ -19,6 +19,7 @@ export {
   listsDimensions,
   type ScanColumnPlan,
   type ScanPlan,
+  scansOf,
 } from './scan-plan.ts';
 export {
   type Cut,

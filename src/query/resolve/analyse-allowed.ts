@@ -19,7 +19,6 @@
  *     SHOW, DESCRIBE           the API action that returns the same information
  */
 
-import type { TableId } from '../../base/brand.ts';
 import { type Action, databaseResource, tableResource } from '../../base/caller.ts';
 import { validation } from '../../base/errors.ts';
 import { type AccountState, sourceOf } from '../../catalog/api.ts';
@@ -37,13 +36,12 @@ interface AnalysisContext {
   /** Default database for unqualified table names. */
   readonly schema?: string | undefined;
   readonly session?: ClientSession | undefined;
-  readonly stepOn?: TableId | undefined;
 }
 
 /** Throws ValidationException and AccessDeniedException. */
 export function analysed(
   tree: AnyStatement,
-  { state, caller, action, schema, session, stepOn }: AnalysisContext,
+  { state, caller, action, schema, session }: AnalysisContext,
 ): { readonly statement: AnalysedStatement; readonly lookup: CatalogLookup } {
   const inner = tree.kind === 'explain' ? tree.statement : tree;
   const more = action === undefined ? [] : [action];
@@ -54,7 +52,6 @@ export function analysed(
     session: inner.kind === 'create-view' ? undefined : session,
     hasLoads: inner.kind === 'delete' || inner.kind === 'undelete',
     viewsAs: viewModeOf(inner),
-    stepOn,
   });
   if (inner.kind === 'show-databases') lookup.use('timestream:ListDatabases', '*');
   if (inner.kind === 'show-tables') {

@@ -3,7 +3,6 @@
  * statement goes through this class, which checks the caller's policies before the lookup.
  */
 
-import type { TableId } from '../../base/brand.ts';
 import { type Action, type Caller, tableResource } from '../../base/caller.ts';
 import { validation } from '../../base/errors.ts';
 import { ARRIVAL_COLUMN_ID, HIDDEN_COLUMNS } from '../../base/rows/hidden-columns.ts';
@@ -49,8 +48,8 @@ export class CatalogLookup implements SchemaLookup {
   readonly #viewsAs: ViewMode;
   readonly #uses: Use[] = [];
   readonly views: ViewExpansions;
-  /** Set if the statement is a step that the server itself runs on this table or view. */
-  readonly stepOn: TableId | undefined;
+  readonly #showsExpiredBins: boolean;
+  readonly showsUncommitted: boolean;
 
   /** Whether the analysis has depended on the client: on its default database, or on its types. */
   usesSession = false;
@@ -71,7 +70,9 @@ export class CatalogLookup implements SchemaLookup {
        */
       readonly hasLoads?: boolean;
       readonly viewsAs?: ViewMode;
-      readonly stepOn?: TableId | undefined;
+      /** These two are for the server's own reads (stored-reads.ts). */
+      readonly showsExpiredBins?: boolean;
+      readonly showsUncommitted?: boolean;
     } = {},
   ) {
     this.state = state;
@@ -81,7 +82,8 @@ export class CatalogLookup implements SchemaLookup {
     this.#session = options.session;
     this.#hasLoads = options.hasLoads ?? false;
     this.#viewsAs = options.viewsAs ?? 'query';
-    this.stepOn = options.stepOn;
+    this.#showsExpiredBins = options.showsExpiredBins ?? false;
+    this.showsUncommitted = options.showsUncommitted ?? false;
     this.views = new ViewExpansions(state);
   }
 
@@ -122,7 +124,7 @@ export class CatalogLookup implements SchemaLookup {
     }
     const view = this.entry({ database, table })?.view && this.#authorized({ database, table });
     if (view === undefined || isDownsampled(view)) return undefined;
-    if (isMaterialized(view)) return this.views.materialized(view, this.stepOn !== undefined);
+    if (isMaterialized(view)) return this.views.materialized(view, this.#showsExpiredBins);
     const tables: SchemaLookup = {
       database: (name) => this.database(name),
       table: (...name) => this.table(...name),
@@ -164,9 +166,7 @@ export class CatalogLookup implements SchemaLookup {
 
   #authorized(ref: TableRef): TableEntry | undefined {
     for (const action of this.#actions) this.use(action, tableResource(ref));
-    const entry = this.entry(ref);
-    if (this.stepOn === undefined || entry?.id === this.stepOn) return entry;
-    throw validation('The table or view has been renamed or dropped.');
+    return this.entry(ref);
   }
 
   entry({ database, table }: TableRef): TableEntry | undefined {

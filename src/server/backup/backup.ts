@@ -21,7 +21,7 @@ import { type Disk, ifMissing, makeDurableDirectory, readWhole } from '../../hos
 import { emptyDirectory } from '../../host/files/scratch-directory.ts';
 import { asideKeyOf } from '../../magnetic/api.ts';
 import { trustedClock } from '../../maintenance/api.ts';
-import type { BackupReport } from '../../query/execute/api.ts';
+import type { BackupReport } from '../../statements/api.ts';
 import type { Objects } from '../../substrate/objects/api.ts';
 import type { ServerDeps } from '../deps.ts';
 import type { DiskUsage } from '../platform.ts';

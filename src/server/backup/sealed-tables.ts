@@ -146,6 +146,7 @@ async function sealInMember(
     },
   });
   try {
+    await member.changes.transactions.recovered();
     if (member.stores.catalog.state.inserts.open.length > 0)
       throw new Error('an INSERT that was running at the restore point could not be rolled back');
     await sealAll(member);

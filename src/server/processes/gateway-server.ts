@@ -25,7 +25,7 @@ import { openCertificates } from '../network/certificate.ts';
 import { listenAt, newHttpServer } from '../network/endpoints.ts';
 import { natsSecurity, newOutgoing } from '../network/outgoing.ts';
 import { gatewayRouteTable } from '../network/routes.ts';
-import { stopInOrder } from '../stop-in-order.ts';
+import { Supervisor } from '../supervisor.ts';
 import { explainStart } from './start-failure.ts';
 
 export interface GatewayServer {
@@ -78,14 +78,17 @@ async function start(config: Config, logger: Logger): Promise<GatewayServer> {
   await timers.sleep(2 * MEMBER_HEARTBEAT_MS);
   readiness.ready();
   logger.info({ port }, 'ready, as a gateway');
+  const supervisor = new Supervisor(logger);
+  supervisor.add('resources', 'nats', { stop: () => connection.close() });
+  supervisor.add('resources', 'bus', { stop: () => bus.close() });
+  supervisor.add('resources', 'members', { stop: () => members.stop() });
+  supervisor.add('resources', 'connections', { stop: () => outgoing.close() });
   return {
     url,
     async stop() {
       readiness.draining();
       await httpServer.drain(AbortSignal.timeout(DRAIN_MS_MAX));
-      outgoing.close();
-      members.stop();
-      await stopInOrder({ bus: () => bus.close(), nats: () => connection.close() }, logger);
+      await supervisor.stop('resources');
     },
   };
 }

@@ -192,11 +192,11 @@ async function listenOnHttp(
   };
 }
 
-function resettableBy({ stores, queries, writing }: MemberServices): ResettableServer {
+function resettableBy({ stores, queries, jobs }: MemberServices): ResettableServer {
   return {
     catalog: stores.catalog,
     forgetQueries: () => queries.stop(),
-    settle: () => writing.settle(),
+    settle: () => jobs.settle(),
     clearBuckets: async () => stores.ownBuckets?.('').clear(),
   };
 }

@@ -18,7 +18,8 @@ import { nextTurn, systemTimers } from '../../host/timers.ts';
 import { Ingest } from '../../ingest/api.ts';
 import type { MagneticStore } from '../../magnetic/api.ts';
 import { createMemoryStore, followCatalog } from '../../memory/api.ts';
-import { createQueryService, queryMetrics } from '../../query/execute/api.ts';
+import { QueryEngine, queryMetrics } from '../../query/execute/api.ts';
+import { createQueryService } from '../../statements/api.ts';
 import { guardOwnLog, openMetadata } from '../../substrate/metadata/api.ts';
 import { InMemoryObjects } from '../../substrate/objects/api.ts';
 import { InMemoryLogs } from '../../substrate/wal/api.ts';
@@ -113,7 +114,7 @@ async function newSandbox({ workerPool, magnetic, logger }: WarmUpDeps) {
   followCatalog(memory, catalog);
   await catalog.own.createDatabase({ name: 'warm', region: REGION });
   await catalog.own.createTable({ database: 'warm', table: 'panels' });
-  const queries = createQueryService({
+  const engine = new QueryEngine({
     catalog,
     memory,
     magnetic,
@@ -124,5 +125,8 @@ async function newSandbox({ workerPool, magnetic, logger }: WarmUpDeps) {
     metrics: queryMetrics(new Registry()),
   });
   const ingest = new Ingest({ catalog, memory, clock: systemClock });
-  return { write: writeRecords({ ingest }), ask: query({ queries }) };
+  return {
+    write: writeRecords({ ingest }),
+    ask: query({ queries: createQueryService({ engine }) }),
+  };
 }

@@ -1,21 +1,10 @@
-/** Builds the read path: worker pool, object cache, fragment reader and query service. */
+/** Builds the read path: worker pool, object cache, fragment reader and query engine. */
 
-import { forwardingQueryService } from '../../api/api.ts';
 import type { ShardId } from '../../base/brand.ts';
-import type { Caller } from '../../base/caller.ts';
 import { queryConcurrencyOf } from '../../catalog/api.ts';
 import type { ReadFragments } from '../../cluster/api.ts';
 import { cacheInHeap } from '../../host/memory/memory-budget.ts';
-import {
-  type BackupReport,
-  type ChangeRows,
-  type ChangeTable,
-  createQueryService,
-  type QueryService,
-  queryMetrics,
-  type SnapshotLender,
-  type TableStatements,
-} from '../../query/execute/api.ts';
+import { QueryEngine, queryMetrics } from '../../query/execute/api.ts';
 import {
   fragmentRunnerMetrics,
   type LastValueCache,
@@ -87,41 +76,20 @@ export function openReading(
   };
 }
 
-/** Components that are built after the query service. */
-interface LateBoundDeps {
-  readonly backup: { reportsFor(caller: Caller): readonly BackupReport[] };
-  readonly writing: {
-    readonly changeRows: ChangeRows;
-    readonly changeTable: ChangeTable;
-    readonly tableStatements: TableStatements;
-  };
-}
-
-export function newQueries(
+export function newQueryEngine(
   context: ServerDeps,
   stores: Stores,
-  {
-    workerPool,
-    objectCache,
-    lastValueCache,
-    overlapFinder,
-    readFragments,
-    sent,
-    later,
-  }: Reading & {
-    readonly later: () => LateBoundDeps;
-  },
-): { readonly queries: QueryService; readonly lender: SnapshotLender } {
+  { workerPool, objectCache, lastValueCache, overlapFinder, readFragments, sent }: Reading,
+): QueryEngine {
   const { config, logger, clock, registry, platform } = context;
-  const { catalog, rows, magnetic, buckets } = stores;
-  const { memory, others, idPrefix, members } = rows;
+  const { catalog, rows, magnetic } = stores;
+  const { memory, others } = rows;
   const metrics = queryMetrics(registry);
-  const queries = createQueryService({
+  return new QueryEngine({
     overlapFinder,
     catalog,
     memory,
     magnetic,
-    buckets,
     objectCache,
     lastValueCache,
     seriesLookups: newSeriesLookups(context, stores, metrics),
@@ -134,15 +102,6 @@ export function newQueries(
     logger,
     metrics,
     memoryBudget: platform.memoryBudget,
-    members,
-    backups: (caller) => later().backup.reportsFor(caller),
-    idPrefix,
-    changeRows: (change, signal) => later().writing.changeRows(change, signal),
-    changeTable: (request, by) => later().writing.changeTable(request, by),
-    tableStatements: {
-      define: (...args) => later().writing.tableStatements.define(...args),
-      insert: (...args) => later().writing.tableStatements.insert(...args),
-    },
     ...(others &&
       sent && {
         shared: {
@@ -158,6 +117,4 @@ export function newQueries(
         },
       }),
   });
-  const { lender } = queries;
-  return { queries: forwardingQueryService(queries, rows.peers, config.region), lender };
 }

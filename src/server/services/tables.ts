@@ -1,7 +1,9 @@
 /** Builds the snapshots through which other engines read tables. */
+
 import { TableSnapshots } from '../../api/api.ts';
-import { type ViewRowsDeps, viewRows } from '../../jobs/api.ts';
 import type { RemoteFragmentMetrics } from '../../scan/api.ts';
+import type { ViewRowsDeps } from '../../views/api.ts';
+import { viewRows } from '../../views/api.ts';
 import type { ServerDeps } from '../deps.ts';
 import type { DiskUsage, ObjectWriter } from '../platform.ts';
 import type { Stores } from '../storage/stores.ts';

@@ -1,23 +1,12 @@
-/**
- * Builds the write path, and the background work: maintenance, scheduled queries, loads and
- * erasures.
- */
+/** Builds the write path, and the maintenance of tiles: seals, compactions, expiry and erasures. */
 
-import { AuditLog, type Callers } from '../../access/api.ts';
-import { tableResource } from '../../base/caller.ts';
-import { BATCH_LOAD_MEMORY_SHARE } from '../../base/limits/batch-load.ts';
+import type { Callers } from '../../access/api.ts';
+import { TableRestores } from '../../backup/api.ts';
 import { NATS_USED_SHARE_MAX } from '../../base/limits/substrate.ts';
-import type { AlterTable } from '../../catalog/api.ts';
 import { limitSeriesCaches } from '../../host/memory/series-cache-limits.ts';
 import { randomHex } from '../../host/random.ts';
 import { Ingest } from '../../ingest/api.ts';
-import {
-  BatchLoadScheduler,
-  type InsertRollbacks,
-  type QueryNotifications,
-  type QueryScheduler,
-  storedSeries,
-} from '../../jobs/api.ts';
+import { storedSeries } from '../../jobs/api.ts';
 import {
   bucketReports,
   RejectedReports,
@@ -28,27 +17,16 @@ import {
   Erasures,
   FailingTiles,
   inlineManifest,
-  type PausingWrites,
   type ReachCrashPoint,
   RemoteCompaction,
-  rowChanges,
-  TableRestores,
   TileOffloader,
   TileScheduler,
   type TileSettings,
-  tableChanges,
   tileSettings,
-  viewObjects,
   waitForRepair,
 } from '../../maintenance/api.ts';
 import type { MemoryStore } from '../../memory/api.ts';
-import {
-  CHANGE_ACTIONS,
-  type ChangeRows,
-  type ChangeTable,
-  type QueryService,
-  type TableStatements,
-} from '../../query/execute/api.ts';
+import type { QueryEngine } from '../../query/execute/api.ts';
 import { EarlierRows, type ObjectCache, type Overlaps } from '../../scan/api.ts';
 import { shardOf } from '../../tiles/api.ts';
 import type { ServerDeps } from '../deps.ts';
@@ -58,164 +36,73 @@ import { lastKnownMs } from '../storage/last-known-time.ts';
 import { isFirst, runningMembers } from '../storage/rows.ts';
 import type { ClusterSubstrate, Storage } from '../storage/storage.ts';
 import type { Stores } from '../storage/stores.ts';
-import type { Notifying } from './notifications.ts';
-import { newSchedules } from './schedules.ts';
+import type { Supervisor } from '../supervisor.ts';
 import { newSealer } from './sealer.ts';
-import { newTableStatements } from './table-statements.ts';
 
 export interface Writing {
   readonly ingest: Ingest;
   readonly sealer: ObjectWriter;
   readonly tileScheduler: TileScheduler;
-  readonly schedules: QueryScheduler;
-  readonly notifications: QueryNotifications;
-  readonly changeRows: ChangeRows;
-  readonly changeTable: ChangeTable;
-  readonly tableStatements: TableStatements;
   readonly tableRestores: TableRestores;
-  /** Seals rows until the memory store has free space. Works even before background work starts. */
-  makeSpace(): Promise<void>;
-  /**
-   * Begins the background work, which needs all rows to be recovered. Resolves when queries would
-   * find every row in its tile.
-   */
-  begin(): Promise<void>;
-  /** Does all background work that is due now. */
-  settle(): Promise<void>;
-  stop(): Promise<void>;
+  readonly erasures: Erasures;
+  readonly offloader: TileOffloader;
+  /** Where reports for users are stored, and the rejected records that wait for one. */
+  readonly reports: ReportSink;
+  readonly losses: ReportQueue;
 }
 
-export function startWriting(
+/** The background work needs all rows to be recovered before the supervisor starts it. */
+export function openWriting(
   context: ServerDeps,
   storage: Storage,
   stores: Stores & {
     readonly callers: Callers;
-    readonly isHere: (accountId: string) => boolean;
-    readonly queries: QueryService;
+    readonly engine: QueryEngine;
     readonly objectCache: ObjectCache;
     readonly overlapFinder: Overlaps;
     readonly disk: DiskUsage;
-    readonly notifying: Notifying;
   },
+  supervisor: Supervisor,
 ): Writing {
-  const { catalog, rows, callers, queries, buckets, notifying, isHere } = stores;
-  const { notifications } = notifying;
+  const { catalog, rows } = stores;
   const { memory } = rows;
+  const { timers } = context.platform;
   const sink = bucketReports({ ...context, ...storage, buckets: stores.buckets });
   const reports = newReports(context, sink, stores);
-  const losses = new ReportQueue(reports, context.platform.timers);
+  const losses = new ReportQueue(reports, timers);
   tableMetrics(context.registry, catalog);
   const failing = new FailingTiles({ catalog, memory, settings: tileSettingsOf(context, stores) });
   const ingest = newIngest(context, storage, { ...stores, losses, failing });
   const sealer = newSealer({ ...context, ...stores, memory, spillDir: storage.spillDir });
-  const scheduler = newTileScheduler(context, storage, {
-    ...stores,
-    memory,
-    ingest,
-    reports,
-    sealer,
-    failing,
-  });
+  const parts = { ...stores, memory, ingest, reports, sealer, failing };
+  const scheduler = newTileScheduler(context, storage, parts);
   rows.trustedTime?.announce(() => Number(scheduler.trustedNow() / 1_000_000n));
   limitSeriesCaches();
-  const isOurs = (): boolean => isFirst(memory);
-  const deps = { ...context, creatorOf: callers.creatorOf, catalog, ingest, isOurs, isHere };
-  const hasCapacity = (): boolean => !memory.isFull(BATCH_LOAD_MEMORY_SHARE);
-  const { statements, rollbacks, pausingWrites, writeAtomically } = newTableStatements(
-    context,
-    stores,
-    { ...deps, queries, hasCapacity },
-  );
-  const schedules = newSchedules({
-    ...deps,
-    writeAtomically,
-    isOurs: rows.runsSchedules,
-    queries,
-    workers: () => rows.others?.workers.length ?? 0,
-    viewObjects: viewObjects({ ...stores, memory, scheduler }),
-    notifications,
-    reports: sink,
-  });
-  const erasures = newErasures(context, stores, scheduler);
   const offloader = new TileOffloader({
     ...context,
     ...stores,
-    timers: context.platform.timers,
+    timers,
     residentTilesMax: context.config.residentTilesMax,
     retiling: () => tileSettingsOf(context, stores),
-    isOurs,
+    isOurs: () => isFirst(memory),
     dropsAt: () => scheduler.trustedNow(),
   });
-  const loads = new BatchLoadScheduler({
-    ...deps,
-    buckets,
-    timers: context.platform.timers,
-    hasCapacity,
-  });
-  return {
-    ingest,
-    sealer,
-    tileScheduler: scheduler,
-    schedules,
-    notifications,
-    changeRows: newRowChanges(context, stores, { scheduler, pausingWrites }),
-    changeTable: newTableChanges(context, stores),
-    tableStatements: statements,
-    tableRestores: newTableRestores(context, storage, stores),
-    makeSpace: () => scheduler.makeSpace(),
-    async begin() {
+  const erasures = newErasures(context, stores, scheduler);
+  supervisor.add('work', 'maintenance', {
+    async start() {
       scheduler.start();
-      schedules.start();
-      loads.start();
-      erasures.start();
-      await waitForRepair({ catalog, memory, timers: context.platform.timers });
-      await rollbacks.start();
-      offloader.start();
+      // Queries must find every row in its tile.
+      await waitForRepair({ catalog, memory, timers });
     },
-    async settle() {
-      await loads.settle();
-      await schedules.settle();
-      await erasures.settle();
-      await schedules.settleViews(() => offloader.settle(() => scheduler.settle()));
-      await losses.flush();
-    },
-    stop: () =>
-      stopWriting({
-        loads,
-        rollbacks,
-        schedules,
-        notifying,
-        losses,
-        purges: erasures,
-        offloader,
-        scheduler,
-      }),
-  };
-}
-
-interface WritingComponents {
-  readonly loads: BatchLoadScheduler;
-  readonly rollbacks: InsertRollbacks;
-  readonly schedules: QueryScheduler;
-  readonly notifying: Notifying;
-  readonly losses: ReportQueue;
-  readonly purges: Erasures;
-  readonly offloader: TileOffloader;
-  readonly scheduler: TileScheduler;
-}
-
-async function stopWriting(all: WritingComponents): Promise<void> {
-  await all.loads.stop();
-  await all.rollbacks.stop();
-  await all.schedules.stop();
-  const notified = all.notifying.stop();
-  // Flush reports first: a seal in progress may outlast the shutdown timeout.
-  await all.losses.flush();
-  await notified;
-  await all.purges.stop();
-  await all.offloader.stop();
-  await all.scheduler.stop();
-  await all.losses.flush();
+    stop: () => scheduler.stop().then(() => losses.flush()),
+  });
+  supervisor.add('work', 'offloader', offloader);
+  supervisor.add('work', 'erasures', erasures);
+  // Reports are also flushed before maintenance stops, because a seal may outlast the time limit.
+  supervisor.add('work', 'reports', { stop: () => losses.flush() });
+  const tableRestores = newTableRestores(context, storage, stores);
+  const maintenance = { sealer, tileScheduler: scheduler, tableRestores, erasures, offloader };
+  return { ingest, ...maintenance, reports: sink, losses };
 }
 
 function newIngest(
@@ -223,7 +110,7 @@ function newIngest(
   { cluster }: Storage,
   stores: Stores & {
     readonly callers: Callers;
-    readonly queries: QueryService;
+    readonly engine: QueryEngine;
     readonly disk: DiskUsage;
     readonly losses: ReportQueue;
     readonly failing: FailingTiles;
@@ -242,7 +129,7 @@ function newIngest(
     overlapFinder,
     onFailed: (err) => logger.warn({ err }, 'failed to check rows for conflicts with an object'),
   });
-  const reading = { catalog, queries: stores.queries, creatorOf: stores.callers.creatorOf };
+  const reading = { catalog, engine: stores.engine, creatorOf: stores.callers.creatorOf };
   return new Ingest({
     catalog,
     memory,
@@ -352,59 +239,6 @@ function newErasures(context: ServerDeps, stores: Stores, scheduler: TileSchedul
   });
 }
 
-function newRowChanges(
-  context: ServerDeps,
-  stores: Stores,
-  others: { readonly scheduler: TileScheduler; readonly pausingWrites: PausingWrites },
-): ChangeRows {
-  const { memory, catalogBarrier } = stores.rows;
-  const auditLog = new AuditLog({ ...context, clock: context.platform.clock });
-  const changeRows = rowChanges({
-    ...stores,
-    clock: context.clock,
-    memory,
-    ...others,
-    timers: context.platform.timers,
-    reached: crashingAt(context),
-    keepsDeleted: context.config.keepDeletedMs > 0,
-    keepDeletedMs: context.config.keepDeletedMs,
-    isOwned: (tile) => memory.isOwned(shardOf(tile, stores.catalog.state)),
-    catalogBarrier: async () => await catalogBarrier?.pass(),
-  });
-  return async (change, signal) => {
-    const result = await changeRows(change, signal);
-    if (change.replacement !== undefined) return result;
-    const { accountId, accessKeyId } = change.caller;
-    const { address, requestId } = change.sentBy ?? {};
-    const operation = CHANGE_ACTIONS[change.kind];
-    const resource = tableResource(change.name);
-    const by = { accountId, accessKeyId, address, requestId };
-    auditLog.changed({ operation, resource, ...by, ...result });
-    return result;
-  };
-}
-
-const ALTER_OPERATIONS: Partial<Record<AlterTable['change']['kind'], string>> = {
-  'drop-column': CHANGE_ACTIONS.delete,
-  'create-view': 'CreateTable',
-  'drop-view': 'DeleteTable',
-};
-
-function newTableChanges(context: ServerDeps, { catalog, rows }: Stores): ChangeTable {
-  const { catalogBarrier } = rows;
-  const auditLog = new AuditLog({ ...context, clock: context.platform.clock });
-  const passCatalogBarrier = async () => await catalogBarrier?.pass();
-  const changeTable = tableChanges({ catalog, catalogBarrier: passCatalogBarrier });
-  return async (request, { caller, sentBy }) => {
-    await changeTable(request, { caller });
-    const { accountId, accessKeyId } = caller;
-    const { address, requestId } = sentBy ?? {};
-    const by = { accountId, accessKeyId, address, requestId };
-    const operation = ALTER_OPERATIONS[request.change.kind] ?? 'UpdateTable';
-    auditLog.changed({ operation, resource: tableResource(request), ...by });
-  };
-}
-
 function newTableRestores(
   { clock, platform: { disk } }: ServerDeps,
   { objects }: Storage,
@@ -414,7 +248,7 @@ function newTableRestores(
 }
 
 /** Kills the process at the crash point that a test has selected. */
-function crashingAt({ config }: ServerDeps): ReachCrashPoint {
+export function crashingAt({ config }: ServerDeps): ReachCrashPoint {
   return (point) => {
     if (point === config.crashAt) process.kill(process.pid, 'SIGKILL');
   };

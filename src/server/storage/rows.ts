@@ -41,7 +41,7 @@ import {
   type RecoverySummary,
   type SealedTiles,
 } from '../../memory/api.ts';
-import type { MemberReport } from '../../query/execute/api.ts';
+import type { MemberReport } from '../../statements/api.ts';
 import type { Logs } from '../../substrate/wal/api.ts';
 import { allShards, FIRST_SHARD } from '../../tiles/api.ts';
 import { type ClusterUsage, clusterMetrics } from '../metrics.ts';

@@ -3,45 +3,25 @@
  * API operations, under whose names they appear in the audit log.
  *
  * A new table must not be visible without its columns and comments, even after a crash, or a retry
- * with IF NOT EXISTS would accept it. It is therefore created like the restore of an empty table
- * (catalog/tables/decide-staged-table.ts): hidden, and then given its name by one record.
+ * with IF NOT EXISTS would accept it. It is therefore staged first, and then published by one record.
  */
+
 import { assertNever } from '../../base/assert.ts';
+import type { Caller } from '../../base/caller.ts';
 import { databaseResource, tableResource } from '../../base/caller.ts';
 import { ServiceError, validation } from '../../base/errors.ts';
 import {
   type AccountCatalog,
-  type Catalog,
   dimensionNameError,
   missingTable,
   type PartitionKeyRequest,
   shownColumns,
   type TableEntry,
 } from '../../catalog/api.ts';
-import type { Clock } from '../../host/clock.ts';
 import { type Definition, type NewTable, retentionOf } from '../../query/analyse/api.ts';
-import type { StatementSender } from '../../query/execute/api.ts';
+import type { ChangeDeps, StatementRun } from '../sent-statement.ts';
+import { inTransaction } from '../sent-statement.ts';
 import { checkedAdditions, definitionOf, schemaError } from './declared-columns.ts';
-
-export interface AuditedChange {
-  readonly operation: string;
-  readonly resource: string;
-  readonly rows?: number;
-  readonly mutationId?: string;
-}
-
-export interface DefinitionDeps {
-  readonly catalog: Catalog;
-  readonly clock: Clock;
-  /** The region of the KMS key ARN of a new database. */
-  readonly region: string;
-  /** Resolves when all other members have caught up with the metadata log. */
-  readonly catalogBarrier: () => Promise<void>;
-  /** Logs a change, or its failure if there is the name of an error. */
-  readonly audit: (change: AuditedChange, sender: StatementSender, error?: string) => void;
-}
-
-type WhileHidden = (table: TableEntry) => Promise<void>;
 
 const OPERATIONS: Readonly<Record<Definition['kind'], string>> = {
   'create-database': 'CreateDatabase',
@@ -53,56 +33,40 @@ const OPERATIONS: Readonly<Record<Definition['kind'], string>> = {
   'add-column': 'UpdateTable',
 };
 
-/** Runs the definitions of one sender. */
+/** Resolves when the change is durable and visible on all members. */
+export async function runDefinition(
+  definition: Definition,
+  run: StatementRun & { readonly signal: AbortSignal },
+  deps: ChangeDeps,
+): Promise<void> {
+  const resource =
+    'table' in definition ? tableResource(definition.table) : databaseResource(definition.database);
+  const definitions = new Definitions(deps, run.request.caller);
+  await inTransaction(deps, run, { operations: [OPERATIONS[definition.kind]], resource }, (own) =>
+    own.alter(() => unlessIgnored(definition, definitions.change(definition))),
+  );
+}
+
+/** Resolves with 'unchanged' after the error that IF EXISTS or IF NOT EXISTS turns into a success. */
+export function unlessIgnored<T>(definition: Definition, change: Promise<T>) {
+  return change.catch((error: unknown) => {
+    if (error instanceof ServiceError && error.name === ignoredError(definition))
+      return 'unchanged' as const;
+    throw error;
+  });
+}
+
+/** Makes the changes of one account. */
 export class Definitions {
-  readonly #deps: DefinitionDeps;
-  readonly #sender: StatementSender;
+  readonly #deps: ChangeDeps;
   readonly #account: AccountCatalog;
 
-  constructor(deps: DefinitionDeps, sender: StatementSender) {
+  constructor(deps: ChangeDeps, { accountId }: Pick<Caller, 'accountId'>) {
     this.#deps = deps;
-    this.#sender = sender;
-    this.#account = deps.catalog.forAccount(sender.caller.accountId);
+    this.#account = deps.catalog.forAccount(accountId);
   }
 
-  async run(definition: Definition): Promise<void> {
-    await this.#logged(definition, () => this.#change(definition));
-  }
-
-  /**
-   * Resolves with undefined if the table exists and the statement has IF NOT EXISTS. `whileHidden`
-   * runs before the table gets its name.
-   */
-  createTable(definition: NewTable, whileHidden: WhileHidden): Promise<TableEntry | undefined> {
-    return this.#logged(definition, () => this.#createTable(definition, whileHidden));
-  }
-
-  /** `change` resolves with undefined if there is nothing to do. */
-  async #logged<T>(definition: Definition, change: () => Promise<T>): Promise<T | undefined> {
-    const { catalog, audit, catalogBarrier } = this.#deps;
-    const resource =
-      'table' in definition
-        ? tableResource(definition.table)
-        : databaseResource(definition.database);
-    const event = { operation: OPERATIONS[definition.kind], resource };
-    let result: T | undefined;
-    try {
-      await catalog.catchUp();
-      result = await change();
-    } catch (error) {
-      const name = error instanceof ServiceError ? error.name : 'InternalServerException';
-      if (name !== ignoredError(definition)) {
-        audit(event, this.#sender, name);
-        throw error;
-      }
-    }
-    if (result !== undefined) audit(event, this.#sender);
-    // Even if another statement has made the change, the sender relies on it from now on.
-    await catalogBarrier();
-    return result;
-  }
-
-  async #change(definition: Definition): Promise<unknown> {
+  async change(definition: Definition): Promise<unknown> {
     const account = this.#account;
     switch (definition.kind) {
       case 'create-database':
@@ -118,7 +82,7 @@ export class Definitions {
         await account.deleteDatabase(definition.database);
         return true;
       case 'create-table':
-        return await this.#createTable(definition);
+        return await this.publishTable(await this.stageTable(definition));
       case 'drop-table':
         await account.deleteTable(definition.table);
         return true;
@@ -131,7 +95,7 @@ export class Definitions {
     }
   }
 
-  async #createTable(newTable: NewTable, whileHidden?: WhileHidden): Promise<TableEntry> {
+  async stageTable(newTable: NewTable): Promise<TableEntry> {
     const { table: name, properties } = newTable;
     const { magneticWrites = true, partitionKey, isPartitionKeyRequired = true } = properties;
     const keyError =
@@ -140,17 +104,18 @@ export class Definitions {
     this.#deps.catalog.compatibility.require('staged-tables');
     const isKept = newTable.traits.isLookup || newTable.isTimeGuessed;
     const database = isKept ? undefined : this.#account.database(name.database);
-    const table = await this.#account.stageTable({
+    return await this.#account.stageTable({
       ...name,
       definition: definitionOf(newTable, this.#deps.clock.nowMs()),
       retention: retentionOf(properties, database?.retention),
       magneticWrites: { enabled: magneticWrites },
       ...(partitionKey && { partitionKey: dimensionKey(partitionKey, isPartitionKeyRequired) }),
     });
-    await whileHidden?.(table);
-    // If another statement takes the name first, the hidden table expires by itself.
-    await this.#account.publishTable(table.id);
-    return table;
+  }
+
+  /** If another statement has taken the name, the staged table expires by itself. */
+  publishTable({ id }: TableEntry): Promise<void> {
+    return this.#account.publishTable(id);
   }
 
   #setProperties(definition: Extract<Definition, { kind: 'set-properties' }>): Promise<TableEntry> {
@@ -186,7 +151,7 @@ export class Definitions {
     const existing = [...shownColumns(schema), ...schema.columns].find(
       (each) => each.name.toLowerCase() === name.toLowerCase(),
     );
-    if (existing !== undefined && isConditional) return undefined;
+    if (existing !== undefined && isConditional) return 'unchanged';
     if (existing !== undefined) throw validation(`Column '${existing.name}' already exists`);
     const current = schema.formerNames.get(name);
     if (current !== undefined) {
@@ -202,20 +167,19 @@ export class Definitions {
     }
     const comments = comment ? { comments: [[name, comment] as const] } : {};
     const additions = { ...checkedAdditions(schema, [column]), ...comments };
-    if (comment) this.#deps.catalog.compatibility.require('statements');
+    const { compatibility } = this.#deps.catalog;
+    if (comment) compatibility.require('statements');
     const outcome = await this.#deps.catalog.extendSchema(table.id, additions);
     if (outcome.kind === 'table-gone') throw missingTable(table.name);
     if (outcome.kind === 'refused') throw schemaError(outcome.error);
-    if (!comment || this.#deps.catalog.compatibility.allows('column-comments-in-one-record'))
-      return true;
-    // Members on 0.4.0 need a second record for the comment.
+    if (!comment || compatibility.allows('column-comments-in-one-record')) return true;
+    // Older members need a second record for the comment.
     const change = { kind: 'comment', column: name, comment } as const;
     await this.#account.alterTable({ ...definition.table, change });
     return true;
   }
 }
 
-/** The error that IF EXISTS or IF NOT EXISTS turns into a success. */
 function ignoredError(definition: Definition): ServiceError['name'] | undefined {
   if (definition.kind === 'set-properties' || definition.kind === 'add-column') return undefined;
   if (!definition.isConditional) return undefined;

@@ -1,26 +1,20 @@
 /**
- * Executes INSERT and CREATE TABLE … AS: hands the query's pages to the write path, and returns one
+ * The result of INSERT and CREATE TABLE … AS: hands the query's pages to run-insert.ts, and has one
  * row with their count. Like UNLOAD, it keeps running between the calls of its client.
  */
 
-import { createHash } from 'node:crypto';
 import { ServiceError } from '../../base/errors.ts';
 import { INSERT_PAGE_BYTES_MAX } from '../../base/limits/batch-load.ts';
 import { RunFailure } from '../../operators/api.ts';
 import { noteOn } from '../../query/analyse/api.ts';
-import { type ResultRow, valuesOf } from '../../query/results/encoding/typed-values.ts';
-import { FixedPages } from '../../query/results/fixed-pages.ts';
-import type { EncodedPage, PageRequest, PageSource } from '../../query/results/pages.ts';
-import { insertColumns } from '../../mutations/plan/plan-mutation.ts';
-import type { InsertRequest, StatementSender, TableStatements } from '../table-statements.ts';
-
-export interface InsertPagesOptions {
-  readonly request: Omit<InsertRequest, 'pages' | 'loadId'>;
-  /** The load id is derived from it. */
-  readonly queryId: string;
-  readonly sender: StatementSender;
-  readonly statements: TableStatements;
-}
+import type { ResultRow } from '../../query/execute/api.ts';
+import { valuesOf } from '../../query/execute/api.ts';
+import type { EncodedPage, PageRequest, PageSource } from '../../query/results/api.ts';
+import { FixedPages } from '../../query/results/api.ts';
+import { insertColumns } from '../result-columns.ts';
+import type { ChangeDeps } from '../sent-statement.ts';
+import type { PreparedInsert } from './run-insert.ts';
+import { runInsert } from './run-insert.ts';
 
 const SOURCE_PAGE: PageRequest = {
   rowsMax: Number.MAX_SAFE_INTEGER,
@@ -29,31 +23,31 @@ const SOURCE_PAGE: PageRequest = {
   encoding: 'values',
 };
 
-/** Length of an id in hex digits, as for mutations. */
-const ID_LENGTH = 20;
-
 export class InsertPages implements PageSource {
   readonly #source: PageSource;
-  readonly #options: InsertPagesOptions;
-  readonly #loadId: string;
+  readonly #insert: PreparedInsert;
+  readonly #deps: ChangeDeps;
   readonly #cancelling = new AbortController();
   #progress = 0;
   #isRead = false;
 
-  constructor(source: PageSource, options: InsertPagesOptions) {
+  constructor(source: PageSource, insert: PreparedInsert, deps: ChangeDeps) {
     this.#source = source;
-    this.#options = options;
-    const hash = createHash('sha256').update(options.queryId).digest('hex');
-    this.#loadId = hash.slice(0, ID_LENGTH).toUpperCase();
+    this.#insert = insert;
+    this.#deps = deps;
   }
 
   async page(pageRequest: PageRequest): Promise<EncodedPage> {
-    const { request, sender, statements } = this.#options;
+    const { insertion } = this.#insert;
     try {
-      const insert = { ...request, loadId: this.#loadId, pages: this.#pages() };
-      const { id, rows } = await statements.insert(insert, sender, this.#cancelling.signal);
-      const row = [String(rows), request.returnsId ? id : [], noteOn(request.creates) ?? []].flat();
-      const result = new FixedPages({ columns: insertColumns(request), rows: [row] });
+      const insert = { ...this.#insert, signal: this.#cancelling.signal };
+      const { id, rows } = await runInsert(insert, this.#pages(), this.#deps);
+      const row = [
+        String(rows),
+        insertion.returnsId ? id : [],
+        noteOn(insertion.creates) ?? [],
+      ].flat();
+      const result = new FixedPages({ columns: insertColumns(insertion), rows: [row] });
       return await result.page(pageRequest);
     } catch (error) {
       if (error instanceof RunFailure || error instanceof ServiceError) throw error;
@@ -73,7 +67,7 @@ export class InsertPages implements PageSource {
   }
 
   cancelNotice(): string {
-    return this.#options.request.creates === undefined
+    return this.#insert.insertion.creates === undefined
       ? 'Its rows are being removed, unless it was complete.'
       : 'The new table is dropped, unless it was complete.';
   }

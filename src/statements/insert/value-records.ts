@@ -5,12 +5,17 @@
 
 import { LOOKUP_TIME } from '../../catalog/api.ts';
 import { UNNAMED } from '../../codecs/columns/api.ts';
-import { type BatchWriter, type MeasureValue, typeCode } from '../../ingest/api.ts';
+import {
+  addRecord,
+  type BatchWriter,
+  MeasureShapes,
+  type MeasureValue,
+  RecentSeries,
+  typeCode,
+} from '../../ingest/api.ts';
 import type { TableColumn } from '../../query/analyse/api.ts';
 import type { ResultRow } from '../../query/execute/api.ts';
 import { formatTimestamp } from '../../query/functions/api.ts';
-import { MeasureShapes } from '../../jobs/measure-shapes.ts';
-import { addRecord, RecentSeries } from '../../jobs/typed-records.ts';
 
 interface IndexedColumn extends TableColumn {
   /** The column's position in a row. */

@@ -11,6 +11,7 @@
  * If a page takes longer than a call may wait, the client gets an empty page and a token for the
  * same page. The next call then receives the page that was in progress.
  */
+
 import { assertDefined } from '../../base/assert.ts';
 import { isTransient, ServiceError, validation } from '../../base/errors.ts';
 import { QUERY_CALL_WAIT_MS_MAX, QUERY_DURATION_MS_MAX } from '../../base/limits/query.ts';
@@ -18,13 +19,15 @@ import type { Clock } from '../../host/clock.ts';
 import type { Timers } from '../../host/timers.ts';
 import { RunFailure } from '../../operators/api.ts';
 import type { ResultColumn } from '../../query/analyse/api.ts';
-import type { Reader, Use } from '../../query/resolve/catalog-lookup.ts';
-import { transcode } from '../../query/results/encoding/encodings.ts';
-import type { UnloadedSize } from '../../query/results/files/files-task.ts';
-import type { EncodedPage, PageRequest, PageSource } from '../../query/results/pages.ts';
-import { timeoutError } from '../../query/execute/service/client-errors.ts';
-import type { QueryMetrics } from '../../query/execute/service/metrics.ts';
-import type { ScanInsights } from './query-insights.ts';
+import type { QueryMetrics, ScanInsights } from '../../query/execute/api.ts';
+import { timeoutError, transcode } from '../../query/execute/api.ts';
+import type { Reader, Use } from '../../query/resolve/api.ts';
+import type {
+  EncodedPage,
+  PageRequest,
+  PageSource,
+  UnloadedSize,
+} from '../../query/results/api.ts';
 
 export interface QueryPage {
   readonly rows: Uint8Array;
@@ -60,6 +63,8 @@ export interface RunFacts {
   readonly accountId: string;
   /** The permissions that are checked for each page. */
   readonly uses?: readonly Use[];
+  /** Whether the statement changes a table or a database. */
+  readonly isChange?: boolean;
   readonly bytesScanned: number;
   /** Present if the client has asked for QueryInsights. */
   readonly insights?: ScanInsights;

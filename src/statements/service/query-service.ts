@@ -1,7 +1,7 @@
 /**
- * Runs queries for the operations of the API: Query with its pages, CancelQuery and PrepareQuery.
+ * Runs statements for the operations of the API: Query with its pages, CancelQuery and PrepareQuery.
  *
- *   text ──► StatementPreparer ──► StatementPages ──► QueryRun ──► pages with tokens
+ *   text ──► QueryEngine.prepare ──► dispatch ──► QueryRun ──► pages with tokens
  *
  * The snapshots of a statement are taken after its call has arrived, so it sees every row whose
  * write was acknowledged before.
@@ -15,51 +15,38 @@ import { QUERY_CALL_WAIT_MS_MIN } from '../../base/limits/query.ts';
 import { UNLOAD_CALL_WAIT_MS_MAX } from '../../base/limits/unload.ts';
 import { nowNanos } from '../../host/clock.ts';
 import { randomId } from '../../host/random-id.ts';
-import { RunFailure } from '../../operators/api.ts';
-import { BucketError, type BucketsOf } from '../../substrate/buckets/api.ts';
 import { withEquivalent } from '../../query/edit/api.ts';
-import { type PageEncoding, pageBytesMax } from '../../query/results/encoding/encodings.ts';
-import type { FixedResult } from '../../query/results/fixed-pages.ts';
 import type {
-  ChangeRows,
-  ChangeTable,
-  RowsChange,
-} from '../../mutations/change-rows.ts';
+  FixedResult,
+  PageEncoding,
+  PreparedStatement,
+  PreparerOptions,
+  QueryResult,
+} from '../../query/execute/api.ts';
+import { ClientTokens, PageTokens, SnapshotLender, scanInsights } from '../../query/execute/api.ts';
+import { FixedPages, pageBytesMax } from '../../query/results/api.ts';
+import type { DispatchDeps } from '../dispatch.ts';
+import { dispatch } from '../dispatch.ts';
+import type { SentStatement } from '../sent-statement.ts';
+import { retryKeyOf } from '../sent-statement.ts';
 import {
   type BackupReport,
   isSeenBy,
   type MemberReport,
   withPresentRows,
 } from '../show/present-rows.ts';
-import type { TableStatements } from '../table-statements.ts';
 import type { PrepareOptions, ValidatedStatement } from '../validate-statement.ts';
-import type { PreparedQuery } from '../../query/execute/prepare/open-statement.ts';
-import type { FixedStatement } from '../../query/execute/prepare/plan-statement.ts';
-import type { PreparedStatement } from '../../query/execute/prepare/prepare-statement.ts';
-import { SnapshotLender } from '../../query/execute/threads/snapshot-lender.ts';
-import { errorOfBucket, errorOfFailure } from '../../query/execute/service/client-errors.ts';
-import { ClientTokens, PageTokens } from '../../query/execute/service/client-tokens.ts';
+import { validateInSteps } from '../validate-statement.ts';
 import { OpenRuns } from './open-runs.ts';
-import { scanInsights } from './query-insights.ts';
-import type { QueryResult } from '../../query/execute/service/query-result.ts';
 import { invalidToken, type QueryPage, QueryRun } from './query-run.ts';
-import { StatementPages } from '../../query/execute/service/statement-pages.ts';
-import {
-  type PreparerOptions,
-  StatementPreparer,
-  type StatementRequest,
-} from '../../query/execute/service/statement-preparer.ts';
 
 /**
  * With a token the statement may be empty, for clients that do not repeat it. Only the same access
  * key can fetch pages of the query or cancel it.
  */
-export interface QueryRequest extends StatementRequest {
-  /** Request details that are logged for a mutation, in addition to the caller. */
-  readonly sentBy?: NonNullable<RowsChange['sentBy']>;
+export interface QueryRequest extends SentStatement {
   readonly maxRows: number | undefined;
   readonly nextToken: string | undefined;
-  readonly clientToken: string | undefined;
   /** The longest time to wait for a page. With 0 the statement is planned, and gets a token. */
   readonly waitMs?: number;
   /** The encoding of this call's rows. The default is Timestream JSON. */
@@ -77,12 +64,7 @@ export interface QueryService {
   stop(): void;
 }
 
-export interface QueryServiceOptions extends PreparerOptions {
-  /** Where UNLOAD writes results. A service that runs none does not need them. */
-  readonly buckets?: BucketsOf;
-  readonly changeRows?: ChangeRows;
-  readonly changeTable?: ChangeTable;
-  readonly tableStatements?: TableStatements;
+export interface QueryServiceOptions extends DispatchDeps {
   /** Returns the rows of SHOW MEMBERS. */
   readonly members?: () => readonly MemberReport[];
   /** Returns the rows of SHOW BACKUPS. */
@@ -102,26 +84,22 @@ export function createQueryService(options: QueryServiceOptions): LocalQueryServ
 
 class Queries implements LocalQueryService {
   readonly lender: SnapshotLender;
-  readonly #options: QueryServiceOptions;
+  readonly #options: QueryServiceOptions & PreparerOptions;
   readonly #tokens = new PageTokens();
   readonly #clientTokens: ClientTokens;
   readonly #runs: OpenRuns;
-  readonly #preparer: StatementPreparer;
-  readonly #pages: StatementPages;
 
-  constructor(options: QueryServiceOptions) {
+  constructor(given: QueryServiceOptions) {
+    const options = { ...given.engine.options, ...given };
     this.#options = options;
     this.#runs = new OpenRuns(options);
-    this.#preparer = new StatementPreparer(options);
-    const clientError = this.#clientError.bind(this);
-    this.#pages = new StatementPages({ ...options, preparer: this.#preparer, clientError });
     this.#clientTokens = new ClientTokens(options.clock);
     const bytes = () => this.#clientTokens.bytes;
     options.memoryBudget?.add({ name: 'open_results', bytes, isInHeap: true });
     this.lender = new SnapshotLender({
       ...options,
       clientTokens: this.#clientTokens,
-      cachedTableOf: (sql) => this.#preparer.planCache.tableOf(sql),
+      cachedTableOf: (sql) => options.engine.preparer.planCache.tableOf(sql),
       newQueryId: () => this.#newQueryId(),
     });
   }
@@ -129,7 +107,7 @@ class Queries implements LocalQueryService {
   async query(request: QueryRequest): Promise<QueryResult> {
     const { clientToken, nextToken, caller } = request;
     // A request thread may have run the query that the call repeats, or may still be running it.
-    const repeated = clientToken && !nextToken && this.#clientTokens.earlier(request);
+    const repeated = clientToken && !nextToken && this.#begunBy(request);
     if (repeated) {
       await this.lender.untilReleased(repeated);
       const result = this.lender.resultOf(repeated, caller);
@@ -151,7 +129,7 @@ class Queries implements LocalQueryService {
       };
       return this.#result(run, await run.page(page, limits, wait?.over));
     } catch (error) {
-      throw this.#clientError(error, run.facts.queryId);
+      throw this.#options.engine.clientError(error, run.facts.queryId);
     } finally {
       this.#runs.leave(run);
       wait?.end();
@@ -199,7 +177,10 @@ class Queries implements LocalQueryService {
   }
 
   prepare(sql: string, caller: Caller, options?: PrepareOptions): Promise<ValidatedStatement> {
-    return this.#preparer.validate(sql, caller, options).catch((error) => {
+    const { engine, catalog } = this.#options;
+    const deps = { catalog: catalog.forAccount(caller.accountId), caller };
+    const steps = validateInSteps(sql, deps, options);
+    return engine.preparer.inSteps(steps, sql, caller).catch((error) => {
       throw withEquivalent(error, sql);
     });
   }
@@ -221,11 +202,20 @@ class Queries implements LocalQueryService {
       return { run: run.allowedTo(request.caller), page: token.page };
     }
     if (request.clientToken === undefined) return undefined;
-    const earlier = this.#clientTokens.earlier(request);
+    const earlier = this.#begunBy(request);
     const earlierRun = earlier === undefined ? undefined : this.#runs.get(earlier);
     // Only the page that was made last is kept. If that is not the first one, the query runs again.
     const isKept = earlierRun && earlierRun.pagesMade <= 1 && !earlierRun.restartsOnRetry;
     return isKept ? { run: earlierRun.allowedTo(request.caller), page: 0 } : undefined;
+  }
+
+  /** Returns the id of the query that an earlier call with the same ClientToken has begun. */
+  #begunBy(request: QueryRequest): string | undefined {
+    return this.#clientTokens.earlier(request, (queryId) => {
+      const run = this.#runs.get(queryId);
+      if (run?.facts.isChange && run.state !== 'finished') return true;
+      return this.#options.changes?.transactions.hasCommitted(retryKeyOf(request)) === true;
+    });
   }
 
   async #begin(request: QueryRequest): Promise<RunPage> {
@@ -234,8 +224,7 @@ class Queries implements LocalQueryService {
     const startMs = clock.elapsedMs();
     try {
       if (result !== undefined) return this.#start(request, { kind: 'fixed', result, uses: [] });
-      const pagesOf = (probe: PreparedQuery) => this.#pages.of(probe, { queryId: '', request });
-      const preparing = this.#preparer.prepare(request, { isBusy: this.#runs.isBusy, pagesOf });
+      const preparing = this.#options.engine.prepare(request, this.#runs.isBusy);
       if (!(preparing instanceof Promise)) return this.#start(request, preparing);
       const prepared = await preparing;
       // The client may have retried the call meanwhile.
@@ -255,31 +244,30 @@ class Queries implements LocalQueryService {
     const { sql, caller } = request;
     const { accessKeyId: principal, accountId } = caller;
     this.#makeSpace(accountId, found);
-    const prepared = found.kind === 'fixed' ? this.#present(found, caller) : found;
-    const isFixed = prepared.kind === 'fixed';
-    const read = prepared.kind === 'query' ? prepared : undefined;
     const queryId = this.#newQueryId();
-    const source = this.#pages.of(prepared, { queryId, request });
+    const started = dispatch(found, { queryId, request }, this.#options);
+    const isFixed = 'result' in started;
+    const read = found.kind === 'query' ? found : undefined;
     const facts = {
       queryId,
       sql,
       principal,
       accountId,
-      uses: prepared.uses,
-      columns: isFixed ? prepared.result.columns : prepared.columns,
+      uses: found.kind === 'other' ? found.lookup.uses : found.uses,
+      columns: isFixed ? started.result.columns : started.columns,
+      isChange: !isFixed && started.isChange,
       bytesScanned: read?.bytesScanned ?? 0,
       ...(request.insights && { insights: scanInsights(read?.reports() ?? [], nowNanos(clock)) }),
     };
     const run = new QueryRun(facts, {
-      source,
+      source: isFixed ? new FixedPages(this.#present(started.result, caller)) : started.source,
       measures: isFixed ? undefined : this.#options,
       isRepeatable: request.clientToken !== undefined,
     });
-    const isWriting = read?.planned.unload ?? read?.planned.insertion;
-    if (isWriting || prepared.kind === 'change') run.waitMs = UNLOAD_CALL_WAIT_MS_MAX;
+    if (!isFixed && started.writesRows) run.waitMs = UNLOAD_CALL_WAIT_MS_MAX;
     this.#runs.add(run);
     metrics.bytesScanned.inc(run.facts.bytesScanned);
-    const fastPaths = isFixed ? prepared.fastPaths : read?.planned.fastPaths;
+    const fastPaths = found.kind === 'fixed' ? found.fastPaths : read?.planned.fastPaths;
     for (const path of fastPaths?.used ?? []) metrics.fastPaths.inc({ path });
     if (request.clientToken !== undefined) this.#clientTokens.remember(request, queryId);
     return { run, page: 0 };
@@ -300,12 +288,12 @@ class Queries implements LocalQueryService {
     }
   }
 
-  #present(fixed: FixedStatement, caller: Caller): FixedStatement {
+  #present(result: FixedResult, caller: Caller): FixedResult {
     const { clock, members = () => [] } = this.#options;
     const backups = () => this.#options.backups?.(caller) ?? [];
     const now = nowNanos(clock);
     const queries = () => this.#runs.running(isSeenBy(caller), now);
-    return { ...fixed, result: withPresentRows(fixed.result, now, { members, backups, queries }) };
+    return withPresentRows(result, now, { members, backups, queries });
   }
 
   #result(run: QueryRun, page: QueryPage): QueryResult {
@@ -326,18 +314,6 @@ class Queries implements LocalQueryService {
           insights: { ...insights, output, ...(unloaded && { unloaded }) },
         }),
     };
-  }
-
-  #clientError(error: unknown, queryId: string): unknown {
-    if (error instanceof BucketError) return errorOfBucket(error);
-    if (!(error instanceof RunFailure)) return error;
-    if (error.kind === 'internal') {
-      this.#options.logger.error(
-        { queryId, error: error.message },
-        'query failed with an internal error',
-      );
-    }
-    return errorOfFailure(error, queryId);
   }
 }
 

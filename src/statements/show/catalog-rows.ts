@@ -6,6 +6,7 @@
  */
 
 import { assertDefined, assertNever } from '../../base/assert.ts';
+import { validation } from '../../base/errors.ts';
 import { sumOf } from '../../base/numbers/arithmetic.ts';
 import { SLOT_DIMENSION } from '../../base/rows/names.ts';
 import { type LikePattern, likeMatcher } from '../../base/text/like-matcher.ts';
@@ -19,6 +20,20 @@ import {
   type TableEntry,
 } from '../../catalog/api.ts';
 import type { MemoryStore } from '../../memory/api.ts';
+import type { AnalysedStatement } from '../../query/analyse/api.ts';
+import {
+  arrayOf,
+  type CatalogStatement,
+  documentedFunctions,
+  rowOf,
+  type TableSchema,
+  VARCHAR,
+} from '../../query/analyse/api.ts';
+import type { FixedResult } from '../../query/execute/api.ts';
+import { columnsOf } from '../../query/execute/api.ts';
+import { formatTimestamp } from '../../query/functions/api.ts';
+import type { CatalogLookup } from '../../query/resolve/api.ts';
+import type { FixedValue } from '../../query/results/api.ts';
 import {
   coalesced,
   generationsOf,
@@ -28,22 +43,33 @@ import {
   WHOLE_PLANE,
   withBase,
 } from '../../tiles/api.ts';
-import {
-  arrayOf,
-  type CatalogStatement,
-  documentedFunctions,
-  rowOf,
-  type TableSchema,
-  VARCHAR,
-} from '../../query/analyse/api.ts';
-import { formatTimestamp } from '../../query/functions/format-time.ts';
-import type { CatalogLookup } from '../../query/resolve/catalog-lookup.ts';
-import { columnsOf, type FixedResult, type FixedValue } from '../../query/results/fixed-pages.ts';
 import { BACKUPS, MEMBERS, RUNNING_QUERIES } from './present-rows.ts';
 import { showCreateDatabase, showCreateTable } from './show-create.ts';
 import { showObjects } from './show-objects.ts';
 
-export function catalogRows(
+/** Returns the result of a statement that has no query, and changes nothing. */
+export function shownRows(
+  statement: AnalysedStatement,
+  lookup: CatalogLookup,
+  memory?: HotTiles,
+): FixedResult {
+  switch (statement.kind) {
+    case 'explain':
+      throw validation(`not supported yet: EXPLAIN of ${statement.statement.kind}`);
+    case 'unload':
+    case 'change':
+    case 'named-change':
+    case 'alter-table':
+    case 'definition':
+    case 'insert':
+    case 'query':
+      throw new Error(`the catalog does not have the result of ${statement.kind}`);
+    default:
+      return catalogRows(statement, lookup, memory);
+  }
+}
+
+function catalogRows(
   statement: CatalogStatement,
   lookup: CatalogLookup,
   hot: HotTiles | undefined,

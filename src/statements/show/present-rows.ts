@@ -7,9 +7,11 @@
  *   SHOW QUERIES    the caller's running queries or, for an administrator, the account's.
  *                   Queries with unfetched pages are included, because they hold rows.
  */
+
 import { type Caller, isAdministrator } from '../../base/caller.ts';
-import { formatTimestamp } from '../../query/functions/format-time.ts';
-import { columnsOf, type FixedResult } from '../../query/results/fixed-pages.ts';
+import type { FixedResult } from '../../query/execute/api.ts';
+import { columnsOf } from '../../query/execute/api.ts';
+import { formatTimestamp } from '../../query/functions/api.ts';
 
 export interface MemberReport {
   readonly name: string;

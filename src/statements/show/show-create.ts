@@ -2,6 +2,7 @@
  * Answers SHOW CREATE with the statement that creates an equal database, table or view, without
  * rows.
  */
+
 import {
   MAGNETIC_RETENTION_DAYS_DEFAULT,
   MEMORY_RETENTION_HOURS_DEFAULT,
@@ -14,7 +15,8 @@ import {
   type TableEntry,
 } from '../../catalog/api.ts';
 import { CATALOG } from '../../query/analyse/api.ts';
-import { columnsOf, type FixedResult } from '../../query/results/fixed-pages.ts';
+import type { FixedResult } from '../../query/execute/api.ts';
+import { columnsOf } from '../../query/execute/api.ts';
 
 const INDENT = '   ';
 

@@ -11,6 +11,9 @@
 import { validation } from '../../base/errors.ts';
 import { sumOf } from '../../base/numbers/arithmetic.ts';
 import type { AccountState, TableEntry } from '../../catalog/api.ts';
+import type { FixedResult } from '../../query/execute/api.ts';
+import { columnsOf } from '../../query/execute/api.ts';
+import { formatTimestamp } from '../../query/functions/api.ts';
 import {
   canHold,
   MEASURE_NAME_ID,
@@ -22,8 +25,6 @@ import {
   WHOLE_PLANE,
   withBase,
 } from '../../tiles/api.ts';
-import { formatTimestamp } from '../../query/functions/format-time.ts';
-import { columnsOf, type FixedResult } from '../../query/results/fixed-pages.ts';
 
 const COLUMNS = columnsOf({
   tile: 'bigint',

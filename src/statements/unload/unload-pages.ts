@@ -15,12 +15,17 @@ import { UNLOAD_UPLOADS_MAX } from '../../base/limits/unload.ts';
 import { sumOf } from '../../base/numbers/arithmetic.ts';
 import { randomUuid } from '../../host/random-id.ts';
 import { RunFailure } from '../../operators/api.ts';
-import type { Buckets } from '../../substrate/buckets/api.ts';
 import type { ResultColumn, Unload } from '../../query/analyse/api.ts';
-import { columnInfoJson } from '../../query/results/encoding/column-info.ts';
-import { type ResultFile, UNLOAD_COLUMNS, type UnloadedSize } from '../../query/results/files/files-task.ts';
-import { FixedPages } from '../../query/results/fixed-pages.ts';
-import type { EncodedPage, PageRequest, PageSource } from '../../query/results/pages.ts';
+import { columnInfoJson } from '../../query/execute/api.ts';
+import type {
+  EncodedPage,
+  PageRequest,
+  PageSource,
+  ResultFile,
+  UnloadedSize,
+} from '../../query/results/api.ts';
+import { FixedPages, UNLOAD_COLUMNS } from '../../query/results/api.ts';
+import type { Buckets } from '../../substrate/buckets/api.ts';
 
 export interface UnloadPagesOptions {
   readonly unload: Unload;

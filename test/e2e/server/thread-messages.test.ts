@@ -15,13 +15,13 @@ import { ALL_TIMES } from '../../../src/base/types.ts';
 import type { Timers } from '../../../src/host/timers.ts';
 import { nextTurn } from '../../../src/host/timers.ts';
 import { planSeal } from '../../../src/maintenance/objects/plan-seal.ts';
-import { ThreadSealer } from '../../../src/maintenance/seal/sealer.ts';
 import {
   type FromSealThread,
   SealAbandoned,
   type SealJob,
   type ToSealThread,
 } from '../../../src/maintenance/seal/seal-protocol.ts';
+import { ThreadSealer } from '../../../src/maintenance/seal/sealer.ts';
 import type { TileSnapshot } from '../../../src/memory/api.ts';
 import { aggregateOf, type Fragment, NO_FILTER, type Scan } from '../../../src/operators/api.ts';
 import { QueryWorker } from '../../../src/query/execute/run/query-worker.ts';

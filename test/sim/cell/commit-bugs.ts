@@ -2,6 +2,7 @@
  * Injected bugs that each disable one safeguard of the commit protocol (docs/decisions, 0026) or of
  * the garbage collector.
  */
+
 import {
   batchOf,
   operationsIn,
@@ -9,7 +10,9 @@ import {
   type TableEntry,
   type TableOperation,
 } from '../../../src/catalog/api.ts';
+import type { Mutation } from '../../../src/mutations/api.ts';
 import type { Member } from '../../../src/server/member.ts';
+import { editMutations } from './edit-mutations.ts';
 import type { InjectedBug, StartedMember } from './injected-bugs.ts';
 
 export const COMMIT_BUGS = {
@@ -98,15 +101,14 @@ async function deleteUnreferenced({ member, storage }: StartedMember): Promise<v
 }
 
 function rewriteWithPlannedSchema({ member }: StartedMember): void {
-  const { writing } = member;
-  const { changeRows, tileScheduler } = writing;
+  const { tileScheduler } = member.writing;
   /** The tables as the running UPDATE statements have planned with them. */
   const planned = new Set<{ readonly table: TableEntry }>();
-  const remembering: typeof changeRows = (change, signal) => {
-    if (change.kind === 'update') planned.add(change);
-    return changeRows(change, signal).finally(() => planned.delete(change));
+  const remember = (mutation: Mutation) => {
+    if (mutation.kind === 'update') planned.add(mutation);
+    return mutation;
   };
-  Object.assign(writing, { changeRows: remembering });
+  editMutations(member, remember, (mutation) => planned.delete(mutation));
   void tileScheduler.between(async (work) => {
     const rewrite = work.objects.rewrite.bind(work.objects);
     work.objects.rewrite = (source, object, named) => {

@@ -8,11 +8,11 @@ import { Registry } from 'prom-client';
 import type { LogIndex } from '../../../src/base/brand.ts';
 import type { Catalog, FinishedRun } from '../../../src/catalog/api.ts';
 import { nodeDisk } from '../../../src/host/files/node-disk.ts';
+import { QueryScheduler } from '../../../src/jobs/api.ts';
 import { objectReports } from '../../../src/magnetic/api.ts';
 import type { ServerDeps } from '../../../src/server/deps.ts';
 import type { Member } from '../../../src/server/member.ts';
 import type { ObjectWriter } from '../../../src/server/platform.ts';
-import { newSchedules } from '../../../src/server/services/schedules.ts';
 import type { Storage } from '../../../src/server/storage/storage.ts';
 import type { GuardedLog } from '../../../src/substrate/metadata/api.ts';
 import { InMemoryObjects } from '../../../src/substrate/objects/api.ts';
@@ -135,11 +135,10 @@ export const INJECTED_BUGS = {
   },
   'statement-not-idempotent': {
     description: 'a retried statement is executed again',
-    afterStart({ member: { writing } }) {
-      const { changeRows } = writing;
-      const forgetful: typeof changeRows = (change, signal) =>
-        changeRows({ ...change, id: undefined }, signal);
-      Object.assign(writing, { changeRows: forgetful });
+    afterStart({ member }) {
+      const { transactions } = member.changes;
+      const run = transactions.run.bind(transactions);
+      transactions.run = (request, work) => run({ ...request, key: undefined }, work);
     },
   },
   'backup-misses-entry': {
@@ -203,8 +202,12 @@ function startRivalScheduler({ member, parts }: StartedMember): void {
       },
     };
   };
-  newSchedules({
+  new QueryScheduler({
     ...parts,
+    ...member.changes,
+    queryWorkers: parts.config.queryWorkers,
+    random: parts.platform.random,
+    timers: parts.platform.timers,
     registry: new Registry(),
     catalog: {
       accounts: () => stores.catalog.accounts(),
@@ -213,8 +216,7 @@ function startRivalScheduler({ member, parts }: StartedMember): void {
       onChange: () => () => {},
     } as unknown as Catalog,
     ingest: writing.ingest,
-    writeAtomically: () => Promise.reject(new Error('the target is not append-only')),
-    notifications: writing.notifications,
+    notifications: member.jobs.notifications,
     viewObjects: {
       write: () => Promise.resolve(),
       writeSeries: () => Promise.resolve(),

@@ -1,4 +1,5 @@
 /** Injected bugs that each let one feature meet a statement or a request that has not ended. */
+import { editMutations } from './edit-mutations.ts';
 import type { InjectedBug } from './injected-bugs.ts';
 
 export const STATEMENT_BUGS = {
@@ -12,15 +13,11 @@ export const STATEMENT_BUGS = {
   },
   'delete-undone': {
     description: 'a mutation does not wait for the upsert that has replaced its rows',
-    afterStart({ member: { writing } }) {
-      const { changeRows } = writing;
-      const unlocked: typeof changeRows = (change, signal) => {
-        const steps = change.steps.filter(
-          (step) => step.kind !== 'check' || step.among !== 'locked',
-        );
-        return changeRows({ ...change, steps }, signal);
-      };
-      Object.assign(writing, { changeRows: unlocked });
+    afterStart({ member }) {
+      editMutations(member, (mutation) => ({
+        ...mutation,
+        steps: mutation.steps.filter((step) => step.kind !== 'check' || step.among !== 'locked'),
+      }));
     },
   },
   'retry-appended-again': {

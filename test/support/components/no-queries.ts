@@ -1,5 +1,5 @@
 /** A query stub for tests of write-only endpoints, which never call it. */
-import type { QueryService } from '../../../src/query/execute/api.ts';
+import type { QueryService } from '../../../src/statements/api.ts';
 
 const unexpected = (): never => {
   throw new Error('writing asks no queries');

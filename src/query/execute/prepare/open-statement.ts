@@ -14,9 +14,8 @@ import { reportOf, type ScanReport } from '../../physical/explain/scan-report.ts
 import type { PhysicalPlan } from '../../physical/physical-plan.ts';
 import type { ScannedTable } from '../../physical/scanned-table.ts';
 import type { Use } from '../../resolve/catalog-lookup.ts';
-import { type FilesTask, UNLOAD_COLUMNS } from '../../results/files/files-task.ts';
+import type { FilesTask } from '../../results/files/files-task.ts';
 import { explainResult } from '../../results/fixed-pages.ts';
-import { insertColumns } from '../../../mutations/plan/plan-mutation.ts';
 import { type Claims, claimNeeds, requestFromCaches } from './claim-needs.ts';
 import type { FixedStatement, PlannedQuery, PlanningTimes } from './plan-statement.ts';
 import type { ScanDeps } from './scan-sources.ts';
@@ -34,6 +33,7 @@ export interface PreparedQuery extends Claims {
   /** The logical plan, from which another physical one is chosen if an operator gives up. */
   readonly planned: PlannedQuery;
   readonly physical: PhysicalPlan;
+  /** Those of the query, or of the report of EXPLAIN ANALYZE. */
   readonly columns: readonly ResultColumn[];
   /** The required permissions, which are checked again for each page. */
   readonly uses: readonly Use[];
@@ -90,7 +90,7 @@ export function openStatement(
     planned,
     physical,
     uses,
-    columns: shown ? explainResult([]).columns : resultColumns(planned),
+    columns: shown ? explainResult([]).columns : query.columns,
     position: snapshot.position,
     bytesScanned: choice.bytes,
     reports,
@@ -104,11 +104,6 @@ export function openStatement(
       times: { ...times, snapshot: allDeps.clock.elapsedMs() - startMs },
     },
   };
-}
-
-function resultColumns({ unload, insertion, query }: PlannedQuery): readonly ResultColumn[] {
-  if (insertion !== undefined) return insertColumns(insertion);
-  return unload ? UNLOAD_COLUMNS : query.columns;
 }
 
 function filesTask(unload: Unload, { columns }: PlannedQuery['query']): FilesTask {

@@ -4,7 +4,6 @@
  * differs from an earlier one only in its constants reuses the cached plan (plan-cache.ts).
  */
 
-import type { TableId } from '../../../base/brand.ts';
 import { tableResource } from '../../../base/caller.ts';
 import { runSteps, type Steps } from '../../../base/concurrency/steps.ts';
 import { validation } from '../../../base/errors.ts';
@@ -12,7 +11,7 @@ import { FastPaths } from '../../../base/fast-paths.ts';
 import type { AccountCatalog } from '../../../catalog/api.ts';
 import type { Clock } from '../../../host/clock.ts';
 import type { MetricsRequest } from '../../../promql/api.ts';
-import type { AnalysedQuery, Insertion, Unload } from '../../analyse/api.ts';
+import type { AnalysedQuery, AnalysedStatement, Insertion, Unload } from '../../analyse/api.ts';
 import type { ClientSession } from '../../analyse/schema-lookup.ts';
 import { disabledFastPaths, parseInSteps } from '../../parse/api.ts';
 import type { LogicalQuery } from '../../physical/choose/statistics.ts';
@@ -24,16 +23,11 @@ import {
 import { type PlanContext, planQueryInSteps } from '../../plan/api.ts';
 import { analysed } from '../../resolve/analyse-allowed.ts';
 import { CatalogLookup, type Reader, type Use } from '../../resolve/catalog-lookup.ts';
+import type { StoredRead } from '../../resolve/stored-reads.ts';
+import { analysedRead } from '../../resolve/stored-reads.ts';
 import type { FixedResult } from '../../results/fixed-pages.ts';
-import { fixedResult, innerOf, queryOf } from './inner-query.ts';
-import {
-  alterStatement,
-  type Command,
-  changeStatement,
-  definitionStatement,
-} from '../../../statements/plan-command.ts';
-import type { HotTiles } from '../../../statements/show/catalog-rows.ts';
 import { constantRow } from './constant-row.ts';
+import { innerOf, queryOf } from './inner-query.ts';
 import type { FoundQuery, PlanCache } from './plan-cache.ts';
 
 export interface PlanningDeps {
@@ -49,15 +43,20 @@ export interface PlanningDeps {
   readonly plans?: { inc(): void };
   /** The plan cache. Without it, every statement is planned from scratch. */
   readonly forms?: PlanCache;
-  /** Provides the hot row counts for SHOW TILES. */
-  readonly memory?: HotTiles;
-  /** Set if the statement is a step that the server itself runs on this table or view. */
-  readonly stepOn?: TableId | undefined;
-  /** If present, this is planned instead of the statement's text. */
+  /** If one of these is present, it is planned instead of the statement's text. */
+  readonly read?: StoredRead | undefined;
   readonly promql?: MetricsRequest | undefined;
 }
 
-export type PlannedStatement = FixedStatement | PlannedQuery | Command;
+export type PlannedStatement = FixedStatement | PlannedQuery | OtherStatement;
+
+/** A statement that is no query, such as DELETE, CREATE or SHOW. The engine only analyses it. */
+export interface OtherStatement {
+  readonly kind: 'other';
+  readonly statement: AnalysedStatement;
+  readonly lookup: CatalogLookup;
+  readonly context: PlanContext;
+}
 
 /** A statement whose rows are known without reading any table. */
 export interface FixedStatement {
@@ -97,7 +96,7 @@ export function planStatement(sql: string, deps: PlanningDeps, now: bigint): Pla
 /** The result is based on the state of the catalog at the first step. */
 export function* planInSteps(
   sql: string,
-  { catalog, caller, schema, session, clock, forms, memory, plans, stepOn, promql }: PlanningDeps,
+  { catalog, caller, schema, session, clock, forms, plans, read, promql }: PlanningDeps,
   now: bigint,
 ): Steps<PlannedStatement> {
   plans?.inc();
@@ -105,29 +104,24 @@ export function* planInSteps(
   const fastPaths = new FastPaths(disabledFastPaths(sql));
   const context = { nowNanos: now, fastPaths };
   const startMs = clock.elapsedMs();
-  const deps = { state: catalog.state, caller, schema, session, stepOn };
+  const deps = { state: catalog.state, caller, schema, session };
   const cacheLookup = new CatalogLookup(deps.state, caller);
   const cached =
-    fastPaths.allows('plan_cache') && stepOn === undefined
+    fastPaths.allows('plan_cache') && read === undefined
       ? forms?.find(sql, cacheLookup, context)
       : undefined;
   if (cached?.known) return reused(cached.known, cacheLookup, context);
-  const tree = yield* parseInSteps(sql);
+  const tree = read ? undefined : yield* parseInSteps(sql);
   yield;
   const parsedMs = clock.elapsedMs();
-  const { statement, lookup } = analysed(tree, deps);
+  const { statement, lookup } = tree ? analysed(tree, deps) : analysedRead(read!, deps.state);
   const analysedMs = clock.elapsedMs();
   yield;
-  if (statement.kind === 'alter-table') return alterStatement(statement, lookup);
-  if (statement.kind === 'definition') return definitionStatement(statement.definition, lookup);
-  if (statement.kind === 'named-change') return changeStatement(statement.change, lookup, context);
   const query = queryOf(statement);
-  if (query === undefined) {
-    return { kind: 'fixed', result: fixedResult(statement, lookup, memory), uses: lookup.uses };
-  }
-  const [parameter] = query.parameters;
+  const [parameter] = query?.parameters ?? [];
   if (parameter) throw validation(`The query has no value for its parameter @${parameter.name}`);
-  if (statement.kind === 'change') return changeStatement(statement.change, lookup, context);
+  if (query === undefined || statement.kind === 'change')
+    return { kind: 'other', statement, lookup, context };
   const mayBeConstant = statement.kind === 'query' && fastPaths.allows('constant_row');
   const constants = mayBeConstant ? constantRow(query) : undefined;
   if (constants !== undefined) {

@@ -31,7 +31,7 @@ import {
 import { dropAll, lookUp, type StatementLookups } from './scan-lookups.ts';
 import { lastValuesCover, type ScanDeps } from './scan-sources.ts';
 
-export interface StatementDeps extends Omit<PlanningDeps, 'memory'>, ScanDeps {
+export interface StatementDeps extends PlanningDeps, ScanDeps {
   readonly catalog: Pick<AccountCatalog, 'state' | 'position'>;
   /** Present if other members may hold some of the hot rows. */
   readonly cluster?: ClusterSnapshotDeps | undefined;

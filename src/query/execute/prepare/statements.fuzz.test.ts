@@ -1,4 +1,5 @@
 /** No statement makes the parser, the analyser or the planner fail with an internal error. */
+
 import fc from 'fast-check';
 import { beforeAll, expect, test } from 'vitest';
 import { OWNER, START_MS } from '../../../../test/support/components/new-catalog.ts';
@@ -9,7 +10,9 @@ import {
   mutatedWords,
 } from '../../../../test/support/inputs/mutations.ts';
 import { LONG_STATEMENTS } from '../../../../test/support/workloads/long-statements.ts';
+import { assert } from '../../../base/assert.ts';
 import { MUTATION_CONDITIONS_MAX } from '../../../base/limits/query.ts';
+import { planMutation } from '../../../mutations/plan/plan-mutation.ts';
 import { planStatement } from './plan-statement.ts';
 
 let world: IngestWorld;
@@ -93,6 +96,11 @@ test('a DELETE with too many conditions is rejected', () => {
 
 test('equalities of one column become an IN list, which counts as one condition', () => {
   const planned = plan(deleteWhere(MUTATION_CONDITIONS_MAX + 1, (at) => `host = '${at}'`));
-  const dimensions = planned.kind === 'change' ? planned.mutation.request.dimensions : undefined;
+  assert(planned.kind === 'other' && planned.statement.kind === 'change', 'a DELETE');
+  const { dimensions } = planMutation(
+    planned.statement.change,
+    planned.lookup,
+    planned.context,
+  ).request;
   expect([...(dimensions?.values() ?? [])].flat()).toHaveLength(MUTATION_CONDITIONS_MAX + 1);
 });

@@ -1,7 +1,8 @@
 /**
  * Makes Query calls idempotent by ClientToken. For five minutes, the same token with the same
  * request refers to the same query. The token is rejected with a different request, or after five
- * minutes, until it is forgotten after four hours.
+ * minutes, until it is forgotten after four hours. A statement that changes a table can be repeated
+ * for longer, as long as there is evidence of its outcome.
  *
  * SDKs generate a new token for every call and reuse it when they retry the call.
  */
@@ -54,9 +55,10 @@ export class ClientTokens {
 
   /**
    * Returns the id of the query that the same request has begun. Throws ValidationException if the
-   * token may not be used.
+   * token may not be used. `isKnownChange` says whether that query has changed a table, or is doing
+   * so, and whether the repeated call would get its result.
    */
-  earlier(request: TokenRequest): string | undefined {
+  earlier(request: TokenRequest, isKnownChange?: (queryId: string) => boolean): string | undefined {
     const use = this.#uses.get(keyOf(request));
     if (!use) return undefined;
     const ageMs = this.#clock.nowMs() - use.atMs;
@@ -65,7 +67,7 @@ export class ClientTokens {
     if (use.sql !== sql || use.maxRows !== maxRows || use.insights !== insights) {
       throw validation('The ClientToken was used before with other parameters.');
     }
-    if (ageMs >= SAME_QUERY_MS) {
+    if (ageMs >= SAME_QUERY_MS && !isKnownChange?.(use.queryId)) {
       throw validation('The ClientToken was used before and can no longer be repeated.');
     }
     return use.queryId;

@@ -44,8 +44,8 @@ async function newWorld() {
 function outcomeOf(steps: Steps<PlannedStatement>): unknown {
   try {
     const planned = runSteps(steps);
-    if (planned.kind === 'change')
-      return [planned.mutation.table.id, planned.mutation.table.schema.columns];
+    if (planned.kind === 'other')
+      return [planned.lookup.entry(NAME)?.id, planned.lookup.entry(NAME)?.schema.columns];
     if (planned.kind !== 'query') return planned;
     return [planned.lookup.entry(NAME)?.id, planned.query.columns.map(({ name }) => name)];
   } catch (error) {

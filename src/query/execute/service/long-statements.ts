@@ -18,6 +18,7 @@ import type { AccountState } from '../../../catalog/api.ts';
 import { nowNanos } from '../../../host/clock.ts';
 import { nextTurn } from '../../../host/timers.ts';
 import { RunFailure } from '../../../operators/api.ts';
+import type { TableRef } from '../../analyse/schema-lookup.ts';
 import {
   type PlannedStatement,
   type PlanningDeps,
@@ -58,7 +59,7 @@ export function* planUntilCurrent(sql: string, deps: PlanningDeps): Steps<Planne
     yield;
     if (!isCurrent(planned, before, catalog.state)) continue;
     // Policies can depend on the tags of a resource, which may have changed.
-    const { uses } = planned.kind === 'query' ? planned.lookup : planned;
+    const { uses } = planned.kind === 'fixed' ? planned : planned.lookup;
     for (const [action, resource] of uses) caller.require(action, resource);
     return planned;
   }
@@ -68,13 +69,11 @@ export function* planUntilCurrent(sql: string, deps: PlanningDeps): Steps<Planne
 function isCurrent(planned: PlannedStatement, before: AccountState, now: AccountState): boolean {
   if (before.databases !== now.databases) return false;
   if (before.tables === now.tables) return true;
-  if (planned.kind === 'change') {
-    const { table } = planned.mutation;
-    return now.tables.get(table.id) === table;
-  }
-  if (planned.kind !== 'query') return false;
-  return planned.plan.scans.every(({ table }) => {
+  if (planned.kind === 'fixed') return false;
+  const isUnchanged = ({ table }: { readonly table: TableRef }) => {
     const entry = planned.lookup.entry(table);
     return entry !== undefined && now.tables.get(entry.id) === entry;
-  });
+  };
+  if (planned.kind === 'query') return planned.plan.scans.every(isUnchanged);
+  return planned.statement.kind === 'change' && isUnchanged(planned.statement.change);
 }

@@ -1,6 +1,6 @@
 /** What one Query call returns. */
 import type { ResultColumn } from '../../analyse/api.ts';
-import type { QueryInsights } from '../../../statements/service/query-insights.ts';
+import type { QueryInsights } from './query-insights.ts';
 
 export interface QueryResult {
   readonly queryId: string;

@@ -1,8 +1,6 @@
 /**
- * Decides where a prepared statement runs:
+ * Decides where a prepared query runs:
  *
- *     its rows are known ────────────────────────────────────► in this thread
- *     it changes rows, a table or a database ────────────────► statements/command-pages.ts
  *     it reads little and needs no SQL ──────────────────────► in this thread, immediately
  *     all others ─► objects fetched, exchanges run ─► admitted ─► in a query worker
  *
@@ -16,8 +14,9 @@
  */
 
 import { assert, assertDefined } from '../../../base/assert.ts';
+import type { Caller } from '../../../base/caller.ts';
 import { type CancelWait, Semaphore } from '../../../base/concurrency/semaphore.ts';
-import { ServiceError, validation } from '../../../base/errors.ts';
+import { ServiceError } from '../../../base/errors.ts';
 import { type FastPath, FastPaths } from '../../../base/fast-paths.ts';
 import {
   QUERIES_RUNNING_PER_WORKER,
@@ -31,7 +30,6 @@ import { cacheInHeap } from '../../../host/memory/memory-budget.ts';
 import { ReadCancelled, SummaryCache } from '../../../magnetic/api.ts';
 import { RunFailure, THRESHOLDS } from '../../../operators/api.ts';
 import { TileDictionaries } from '../../../scan/api.ts';
-import type { BucketsOf } from '../../../substrate/buckets/api.ts';
 import { afterExchanges, exchangesOf, type PhysicalPlan } from '../../physical/physical-plan.ts';
 import { fitsInPlace } from '../../physical/placement.ts';
 import { type ResultRow, valuesOf } from '../../results/encoding/typed-values.ts';
@@ -39,18 +37,8 @@ import { FetchedPages } from '../../results/fetched-pages.ts';
 import { FixedPages } from '../../results/fixed-pages.ts';
 import { SparePages } from '../../results/page-buffer.ts';
 import type { Attempt, PageRequest, PageSource } from '../../results/pages.ts';
-import {
-  type CommandDeps,
-  commandPages,
-  type ExecuteSql,
-  insertPages,
-} from '../../../statements/command-pages.ts';
-import type { RowsChange } from '../../../mutations/change-rows.ts';
-import { UnloadPages } from '../../../statements/unload/unload-pages.ts';
-import { handoverOf, PartPages } from './unload-parts.ts';
 import type { PreparedQuery } from '../prepare/open-statement.ts';
 import type { PlannedQuery } from '../prepare/plan-statement.ts';
-import type { PreparedStatement } from '../prepare/prepare-statement.ts';
 import { InPlaceRun } from '../run/in-place-run.ts';
 import type { RunningThread } from '../run/thread-run.ts';
 import { Analysis } from './analysis.ts';
@@ -63,9 +51,9 @@ import type {
   StatementPreparer,
   StatementRequest,
 } from './statement-preparer.ts';
+import { handoverOf, PartPages } from './unload-parts.ts';
 
-export interface StatementPagesOptions extends CommandDeps, PreparerOptions {
-  readonly buckets?: BucketsOf;
+export interface StatementPagesOptions extends PreparerOptions {
   readonly preparer: StatementPreparer;
 }
 
@@ -85,16 +73,10 @@ interface Running {
   readonly hasGivenUp: boolean;
 }
 
-/** The request and its query id. UNLOAD names its files after the query id. */
-interface QueryContext {
-  readonly queryId: string;
-  readonly request: StatementRequest & {
-    readonly clientToken: string | undefined;
-    readonly sentBy?: RowsChange['sentBy'];
-  };
-}
+/** Makes the result of a statement from the rows of its query, as INSERT and UNLOAD do. */
+export type ConsumeRows = (rows: PageSource) => PageSource;
 
-const VALUES_PAGE: PageRequest = {
+export const VALUES_PAGE: PageRequest = {
   rowsMax: Number.MAX_SAFE_INTEGER,
   bytesMax: QUERY_PAGE_BYTES_MAX,
   encoding: 'values',
@@ -124,30 +106,21 @@ export class StatementPages {
     });
   }
 
-  of(prepared: PreparedStatement, context: QueryContext): PageSource {
-    const { request } = context;
-    if (request.isReadOnly) requireReadOnly(prepared);
-    if (prepared.kind === 'fixed') return new FixedPages(prepared.result);
-    if (prepared.kind !== 'query') {
-      const execute: ExecuteSql = (text, kinds, signal) => {
-        const root = { kind: 'sql', text, inputs: [] } as const;
-        const types = kinds.map((kind) => ({ kind }));
-        return this.#execute({ root, types }, queueingOf(request), signal);
-      };
-      return commandPages(prepared, { ...context, execute }, this.#options);
-    }
+  of(prepared: PreparedQuery, request: StatementRequest, consume?: ConsumeRows): PageSource {
     const analysis = prepared.analyzed && new Analysis(prepared.analyzed, this.#options.clock);
     const rows = this.#retriedRowsOf(prepared, { request, analysis, hasGivenUp: false });
-    if (analysis === undefined) return this.#resultOf(rows, prepared, context);
-    return analysis.reportOn(this.#resultOf(analysis.watching(rows), prepared, context));
+    const watched = analysis?.watching(rows) ?? rows;
+    const result = consume?.(watched) ?? watched;
+    return analysis?.reportOn(result) ?? result;
   }
 
-  /** Runs SQL in a query worker, and resolves with all rows of its small result. */
-  async #execute(
+  /** Runs a plan that reads no table in a query worker, and resolves with its few rows. */
+  async rowsOfPlan(
     physical: PhysicalPlan,
-    queueing: Queueing,
+    sender: Pick<StatementRequest, 'queueMsMax'> & Pick<Caller, 'accountId'>,
     signal: AbortSignal,
-  ): ReturnType<RowsChange['execute']> {
+  ): Promise<readonly ResultRow[]> {
+    const queueing = queueingOf({ ...sender, caller: sender });
     const run = this.#inWorkerPool({ physical, release: () => {}, pinObject: undefined }, queueing);
     const cancel = (): void => run.cancel();
     signal.addEventListener('abort', cancel, { once: true });
@@ -163,18 +136,6 @@ export class StatementPages {
     } finally {
       signal.removeEventListener('abort', cancel);
     }
-  }
-
-  #resultOf(rows: PageSource, prepared: PreparedQuery, context: QueryContext): PageSource {
-    const { insertion, unload, lookup, query } = prepared.planned;
-    if (insertion !== undefined) {
-      const read = { insertion, lookup, readAt: prepared.position };
-      return insertPages(rows, read, context, this.#options);
-    }
-    if (unload === undefined) return rows;
-    const { queryId, request } = context;
-    const buckets = assertDefined(this.#options.buckets, 'buckets')(request.caller.accountId);
-    return new UnloadPages(rows, { unload, columns: query.columns, queryId, buckets });
   }
 
   /** `disabled` are the fast paths that earlier failures have ruled out. */
@@ -309,21 +270,14 @@ function isStreamed({ root }: PhysicalPlan): boolean {
   return root.kind === 'sql' && root.inputs.some((input) => 'streamedRows' in input);
 }
 
-function queueingOf({ caller, queueMsMax = QUERY_QUEUE_MS_MAX }: StatementRequest): Queueing {
+function queueingOf({
+  caller,
+  queueMsMax = QUERY_QUEUE_MS_MAX,
+}: {
+  readonly caller: Pick<Caller, 'accountId'>;
+  readonly queueMsMax?: number;
+}): Queueing {
   return { accountId: caller.accountId, queueMsMax };
-}
-
-/** Releases the statement's snapshots if it is rejected. */
-function requireReadOnly(prepared: PreparedStatement): void {
-  if (prepared.kind === 'fixed') return;
-  if (prepared.kind === 'query') {
-    const { unload, insertion } = prepared.planned;
-    if (unload === undefined && insertion === undefined) return;
-    prepared.release();
-  }
-  throw validation(
-    'This endpoint is read-only. Use the Query operation to change rows or tables, or for UNLOAD.',
-  );
 }
 
 function overloadedError(): ServiceError {

@@ -1,7 +1,8 @@
-/** Prepares the statements of a query service. */
+/** Prepares the statements of a query engine. */
 
-import type { TableId } from '../../../base/brand.ts';
 import type { Caller } from '../../../base/caller.ts';
+import type { Steps } from '../../../base/concurrency/steps.ts';
+import { runSteps } from '../../../base/concurrency/steps.ts';
 import { runWaits } from '../../../base/concurrency/waits.ts';
 import type { Catalog } from '../../../catalog/api.ts';
 import type { Clock } from '../../../host/clock.ts';
@@ -22,13 +23,7 @@ import type {
   Sharing,
 } from '../../../scan/api.ts';
 import type { ClientSession } from '../../analyse/schema-lookup.ts';
-import type { ViewReplacement } from '../../../mutations/change-rows.ts';
-import {
-  type PrepareOptions,
-  type ValidatedStatement,
-  validateInSteps,
-  validateStatement,
-} from '../../../statements/validate-statement.ts';
+import type { StoredRead } from '../../resolve/stored-reads.ts';
 import { KeySamples } from '../prepare/key-samples.ts';
 import { PlanCache } from '../prepare/plan-cache.ts';
 import type { PlannedQuery } from '../prepare/plan-statement.ts';
@@ -81,6 +76,8 @@ export interface StatementRequest {
   readonly sql: string;
   /** Present for Prometheus's protocols. The text of the statement then only describes it. */
   readonly promql?: MetricsRequest;
+  /** The same for a read that the server itself needs. */
+  readonly read?: StoredRead;
   readonly caller: Caller;
   /** Whether the last page has QueryInsights. Only the value of the first call counts. */
   readonly insights: boolean;
@@ -96,13 +93,6 @@ export interface StatementRequest {
   readonly session?: ClientSession | undefined;
   /** How long the statement may wait for a query worker. The default is QUERY_QUEUE_MS_MAX. */
   readonly queueMsMax?: number;
-  /** Rejects statements that change rows, tables or buckets. */
-  readonly isReadOnly?: true;
-  /**
-   * Set by the server for a step of a view's refresh or of an INSERT (jobs/server-step.ts). It can
-   * name only this table, and keeps no copy of the rows that it deletes.
-   */
-  readonly serverStep?: { readonly table: TableId; readonly replacement?: ViewReplacement };
 }
 
 /** How a statement is prepared for another attempt. */
@@ -132,7 +122,7 @@ export class StatementPreparer {
       caller: undefined,
       schema: undefined,
       session: undefined,
-      stepOn: undefined,
+      read: undefined,
       promql: undefined,
       cluster: undefined,
       planSlowly: undefined,
@@ -161,15 +151,9 @@ export class StatementPreparer {
     return this.#run(request, this.#depsFor(request, request.signal, isBusy, pagesOf));
   }
 
-  /** Returns the columns and parameters of a statement without running it. */
-  async validate(
-    sql: string,
-    caller: Caller,
-    options?: PrepareOptions,
-  ): Promise<ValidatedStatement> {
-    const deps = { catalog: this.#options.catalog.forAccount(caller.accountId), caller };
-    if (!isLong(sql)) return validateStatement(sql, deps, options);
-    return await this.#long.run(validateInSteps(sql, deps, options), caller.accountId);
+  /** Runs work on the text of a statement, over several turns of the event loop if it is long. */
+  async inSteps<T>(steps: Steps<T>, sql: string, { accountId }: Caller): Promise<T> {
+    return isLong(sql) ? await this.#long.run(steps, accountId) : runSteps(steps);
   }
 
   /** Takes another snapshot, and chooses another physical plan. */
@@ -189,7 +173,7 @@ export class StatementPreparer {
     isBusy: boolean,
     pagesOf: StatementDeps['pagesOf'],
   ): StatementDeps {
-    const { sql, caller, schema, session, serverStep } = request;
+    const { sql, caller, schema, session } = request;
     const { shared } = this.#options;
     const account = caller.accountId;
     const deps: StatementDeps = {
@@ -198,7 +182,7 @@ export class StatementPreparer {
       caller,
       schema,
       session,
-      stepOn: serverStep?.table,
+      read: request.read,
       promql: request.promql,
       readers: isBusy ? undefined : this.#deps.readers,
       cluster: shared && { ...this.#options, ...shared, signal: signal(), account },

@@ -1,0 +1,62 @@
+/**
+ * Creates the writer of a batch load, an import or an INSERT. Its batches are retried, and wait
+ * while the memory store is full. Clients have priority: a load leaves part of the memory to them.
+ */
+
+import { SerialQueue } from '../../base/concurrency/serial-queue.ts';
+import { isTransient, ServiceError } from '../../base/errors.ts';
+import type { Backoff } from '../../host/backoff.ts';
+import type { BatchWriterOptions } from '../batch/batch-writer.ts';
+import { BatchWriter } from '../batch/batch-writer.ts';
+import type { RecordBatch } from '../batch/record-batch.ts';
+import type { Ingest } from '../ingest.ts';
+import { LoadStopped } from './load-stopped.ts';
+
+interface LoadWriterOptions extends Omit<BatchWriterOptions, 'write'> {
+  readonly ingest: Pick<Ingest, 'write'>;
+  readonly accountId: string;
+  readonly backoff: Pick<Backoff, 'wait' | 'reset'>;
+  /** Whether the memory store has capacity beyond the share reserved for clients. */
+  readonly hasCapacity: () => boolean;
+  /**
+   * Whether batches of rows with keys may be written side by side, as in tables that do not append.
+   */
+  readonly mayReorder: boolean;
+  /** Called per batch with the number of stored records, and how many of them were duplicates. */
+  readonly onStored: (records: number, repeated: number) => void;
+  readonly onRefused: (reason: string, lines: readonly [number, number]) => void;
+}
+
+export function loadWriter(options: LoadWriterOptions): BatchWriter {
+  const settings = { ...options.settings, isReported: true };
+  // A batch that waits or is retried could be overtaken, which would change the order of arrival.
+  const appends = new SerialQueue();
+  return new BatchWriter({
+    ...options,
+    settings,
+    write: (batch) =>
+      options.mayReorder && !batch.hasKeyless
+        ? write(batch, options)
+        : appends.run(() => write(batch, options)),
+  });
+}
+
+async function write(batch: RecordBatch, options: LoadWriterOptions): Promise<void> {
+  const { ingest, accountId, hasCapacity, backoff, onStored, onRefused } = options;
+  for (;;) {
+    while (!hasCapacity()) await backoff.wait(new LoadStopped('The memory store is full.'));
+    try {
+      const outcome = await ingest.write(batch, accountId);
+      const rejected = outcome.kind === 'rejected' ? outcome.rejected : [];
+      for (const { recordIndex: row, reason } of rejected)
+        onRefused(reason, [batch.position[row]!, batch.lastPosition[row]!]);
+      onStored(batch.records - rejected.length, outcome.repeated);
+      backoff.reset();
+      return;
+    } catch (error) {
+      if (!(error instanceof ServiceError) || !isTransient(error)) throw error;
+      batch.settings.isKnownOrigin = true;
+      await backoff.wait(new LoadStopped(error.message));
+    }
+  }
+}

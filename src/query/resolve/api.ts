@@ -1,0 +1,6 @@
+/** Resolves the names in a statement against the catalog, and checks the caller's permissions. */
+
+export { analysed } from './analyse-allowed.ts';
+export type { Reader, Use } from './catalog-lookup.ts';
+export { CatalogLookup } from './catalog-lookup.ts';
+export { isExtensionOf } from './view-queries.ts';

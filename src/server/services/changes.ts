@@ -1,0 +1,53 @@
+/** Builds the transactions, and what else statements need in order to change tables. */
+
+import { AuditLog } from '../../access/api.ts';
+import type { CreatorOf } from '../../base/caller.ts';
+import { BATCH_LOAD_MEMORY_SHARE } from '../../base/limits/batch-load.ts';
+import type { QueryEngine } from '../../query/execute/api.ts';
+import type { ChangeDeps } from '../../statements/api.ts';
+import { shardOf } from '../../tiles/api.ts';
+import { Transactions } from '../../transactions/api.ts';
+import type { ServerDeps } from '../deps.ts';
+import { isFirst, runningMembers } from '../storage/rows.ts';
+import type { Stores } from '../storage/stores.ts';
+import type { Writing } from './writing.ts';
+import { crashingAt } from './writing.ts';
+
+export function newChanges(
+  context: ServerDeps,
+  stores: Stores,
+  { ingest, tileScheduler }: Writing,
+  { engine, creatorOf }: { readonly engine: QueryEngine; readonly creatorOf: CreatorOf },
+): ChangeDeps {
+  const { clock, config, platform, logger, registry } = context;
+  const { catalog, rows } = stores;
+  const { memory } = rows;
+  const common = {
+    catalog,
+    clock,
+    engine,
+    timers: platform.timers,
+    keepsDeleted: config.keepDeletedMs > 0,
+  };
+  const transactions = new Transactions({
+    ...stores,
+    ...common,
+    memory,
+    ingest,
+    creatorOf,
+    logger,
+    registry,
+    random: platform.random,
+    scheduler: tileScheduler,
+    keepDeletedMs: config.keepDeletedMs,
+    auditLog: new AuditLog({ ...context, clock: platform.clock }),
+    reached: crashingAt(context),
+    member: rows.name,
+    runningMembers: rows.peers && (() => runningMembers(rows)),
+    isOurs: () => isFirst(memory),
+    isOwned: (tile) => memory.isOwned(shardOf(tile, catalog.state)),
+    catalogBarrier: async () => await rows.catalogBarrier?.pass(),
+  });
+  const hasCapacity = (): boolean => !memory.isFull(BATCH_LOAD_MEMORY_SHARE);
+  return { ...common, transactions, hasCapacity, region: config.region };
+}

@@ -1,0 +1,160 @@
+/**
+ * Hands each kind of statement to the code that executes it:
+ *
+ *     a query                       its rows are the result
+ *     UNLOAD                        its query's rows go to files (unload/)
+ *     INSERT, CREATE TABLE … AS     its query's rows go to a table (insert/)
+ *     DELETE, UPDATE, UNDELETE …    stored rows are changed (mutate/)
+ *     CREATE, ALTER, DROP           the catalog is changed (ddl/)
+ *     SHOW, DESCRIBE                the catalog has the rows (show/)
+ *
+ * A statement is planned here, so an invalid one fails at once. It runs when its first page is
+ * requested.
+ */
+
+import { assertDefined } from '../base/assert.ts';
+import { type ServiceError, validation } from '../base/errors.ts';
+import { planWithCompanions } from '../mutations/api.ts';
+import type { ResultColumn } from '../query/analyse/api.ts';
+import { noteOn } from '../query/analyse/api.ts';
+import type {
+  ConsumeRows,
+  FixedResult,
+  OtherStatement,
+  PreparedQuery,
+  PreparedStatement,
+  QueryEngine,
+} from '../query/execute/api.ts';
+import type { PageSource } from '../query/results/api.ts';
+import { FetchedPages, FixedPages, UNLOAD_COLUMNS } from '../query/results/api.ts';
+import type { BucketsOf } from '../substrate/buckets/api.ts';
+import { planAlteration, runAlteration } from './ddl/alterations.ts';
+import { runDefinition } from './ddl/definitions.ts';
+import { InsertPages } from './insert/insert-pages.ts';
+import { runMutation } from './mutate/run-mutation.ts';
+import {
+  ALTER_COLUMNS,
+  definitionColumns,
+  insertColumns,
+  mutationColumns,
+  resultRow,
+} from './result-columns.ts';
+import type { ChangeDeps, StatementRun } from './sent-statement.ts';
+import { shownRows } from './show/catalog-rows.ts';
+import { UnloadPages } from './unload/unload-pages.ts';
+
+export interface DispatchDeps {
+  readonly engine: QueryEngine;
+  /** A service that runs no UNLOAD needs no buckets, and one that only reads needs no `changes`. */
+  readonly buckets?: BucketsOf;
+  readonly changes?: ChangeDeps;
+}
+
+export type StartedStatement = { readonly result: FixedResult } | RunningStatement;
+
+interface RunningStatement {
+  readonly columns: readonly ResultColumn[];
+  readonly source: PageSource;
+  /** Whether it changes a table or a database. */
+  readonly isChange: boolean;
+  /** Whether it writes rows, to a table or to files, which may take long. */
+  readonly writesRows: boolean;
+}
+
+/** Throws ValidationException, after releasing the snapshot of the statement's query. */
+export function dispatch(
+  prepared: PreparedStatement,
+  run: StatementRun,
+  deps: DispatchDeps,
+): StartedStatement {
+  if (prepared.kind === 'fixed') return prepared;
+  return prepared.kind === 'query' ? withQuery(prepared, run, deps) : other(prepared, run, deps);
+}
+
+function withQuery(query: PreparedQuery, run: StatementRun, deps: DispatchDeps): RunningStatement {
+  const { queryId, request } = run;
+  const { pages } = deps.engine;
+  const {
+    insertion,
+    unload,
+    query: { columns },
+  } = query.planned;
+  const start = (own: readonly ResultColumn[], consume?: ConsumeRows) => ({
+    columns: query.analyzed ? query.columns : own,
+    source: pages.of(query, request, consume),
+    isChange: insertion !== undefined,
+    writesRows: consume !== undefined,
+  });
+  if (insertion === undefined && unload === undefined) return start(columns);
+  if (request.isReadOnly) {
+    query.release();
+    throw readOnlyError();
+  }
+  if (insertion !== undefined) {
+    const changes = changesOf(deps, run);
+    const insert = { ...run, insertion, lookup: query.planned.lookup, readAt: query.position };
+    return start(insertColumns(insertion), (rows) => new InsertPages(rows, insert, changes));
+  }
+  const buckets = assertDefined(deps.buckets, 'buckets')(request.caller.accountId);
+  const options = { unload: unload!, columns, queryId, buckets };
+  return start(UNLOAD_COLUMNS, (rows) => new UnloadPages(rows, options));
+}
+
+function other(
+  { statement, lookup, context }: OtherStatement,
+  run: StatementRun,
+  deps: DispatchDeps,
+): StartedStatement {
+  switch (statement.kind) {
+    case 'change':
+    case 'named-change': {
+      const { change } = statement;
+      const mutation = planWithCompanions(change, lookup, context);
+      const changes = changesOf(deps, run);
+      const columns = mutationColumns(change);
+      const rowOf = async (signal: AbortSignal) =>
+        resultRow(columns, await runMutation(mutation, { ...run, signal }, changes));
+      return { ...command(columns, rowOf), writesRows: true };
+    }
+    case 'alter-table': {
+      const request = planAlteration(statement, lookup);
+      const changes = changesOf(deps, run);
+      return command(ALTER_COLUMNS, async (signal) => {
+        await runAlteration(request, { ...run, signal }, changes);
+        return ['true'];
+      });
+    }
+    case 'definition': {
+      const { definition } = statement;
+      const changes = changesOf(deps, run);
+      return command(definitionColumns(definition), async (signal) => {
+        await runDefinition(definition, { ...run, signal }, changes);
+        return ['true', noteOn(definition) ?? []].flat();
+      });
+    }
+    default:
+      return { result: shownRows(statement, lookup, deps.engine.options.memory) };
+  }
+}
+
+/** A command returns one row, which says what it has done. */
+function command(
+  columns: FixedResult['columns'],
+  rowOf: (signal: AbortSignal) => Promise<readonly string[]>,
+): RunningStatement {
+  const source = new FetchedPages(
+    async (signal) => new FixedPages({ columns, rows: [await rowOf(signal)] }),
+  );
+  return { columns, source, isChange: true, writesRows: false };
+}
+
+function changesOf({ changes }: DispatchDeps, { request }: StatementRun): ChangeDeps {
+  if (request.isReadOnly) throw readOnlyError();
+  return assertDefined(changes, 'what changes tables');
+}
+
+function readOnlyError(): ServiceError {
+  return validation(
+    'This endpoint is read-only. Use the Query operation to change rows or tables, or for UNLOAD.',
+  );
+}

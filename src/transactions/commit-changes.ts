@@ -1,0 +1,251 @@
+/**
+ * Commits a mutation of any size, together with those of the table's markers and downsampled views.
+ *
+ *     seal hot rows ─► write the new objects ─► do they fit one record? ── yes ─► commit
+ *                               ▲                         │ no
+ *                               └──── stage them in several records
+ *
+ * Maintenance continues meanwhile, so each attempt is decided on the latest state. It writes only
+ * what has been replaced since the previous attempt, and its record has only what differs from the
+ * staged changes. Nothing is visible before that record. A crash leaves staged changes, which
+ * recovery ends, and objects that no tile references.
+ *
+ * Rows written while a mutation runs may be ordered before or after it. A transaction that had
+ * appended rows but not committed when the mutation began is ordered after it, as a whole. If that is
+ * impossible, the mutation waits for that transaction and begins again.
+ */
+
+import { RowsLocked, type ServiceError, validation } from '../base/errors.ts';
+import { CHANGE_TRIES_MAX } from '../base/limits/write.ts';
+import { quotedName } from '../base/text/sql-quotes.ts';
+import type { CatalogState, TransactionEnded } from '../catalog/api.ts';
+import { batchOf, untilInsertsEnd } from '../catalog/api.ts';
+import type { ReachCrashPoint } from '../maintenance/api.ts';
+import { inlineManifest } from '../maintenance/api.ts';
+import type { Decision, Mutation, TableMutationOptions } from '../mutations/api.ts';
+import { busyError, keptWritingError, TableMutation } from '../mutations/api.ts';
+import type { QueryEngine } from '../query/execute/api.ts';
+import type { Committed, RetryKey, TransactionLogDeps } from './transaction-log.ts';
+import { committedWith, type TransactionLog } from './transaction-log.ts';
+
+export interface CommitDeps extends TableMutationOptions, TransactionLogDeps {
+  readonly engine: Pick<QueryEngine, 'sqlOverFiles'>;
+  readonly reached: ReachCrashPoint;
+}
+
+/** The transaction to which a mutation belongs. */
+export interface CommitContext {
+  readonly id: string;
+  readonly log: TransactionLog;
+  readonly signal: AbortSignal;
+  readonly retry?: RetryKey | undefined;
+  /** How long each piece of SQL may wait for a query worker. */
+  readonly queueMsMax?: number | undefined;
+  /** Returns the operation that commits appended rows in the same record, given the changed rows. */
+  readonly alongside?: ((state: CatalogState, rows: number) => TransactionEnded) | undefined;
+}
+
+/** The second attempt converts what was written during the first, which leaves little for a lock. */
+const UNLOCKED_TRIES = 2;
+
+/** A rejection means that nothing has changed, unless the server stops during the commit. */
+export async function commitMutation(
+  mutation: Mutation,
+  context: CommitContext,
+  deps: CommitDeps,
+): Promise<Committed> {
+  const { compatibility } = deps.catalog;
+  compatibility.require(mutation.kind === 'set-data-type' ? 'type-changes' : 'mutations');
+  const { companions = [] } = mutation;
+  if (companions.length === 0 || compatibility.allows('batches'))
+    return await waitingForLocks([mutation, ...companions], context, deps);
+  // Older members need a commit for each table.
+  const committed = await waitingForLocks([mutation], context, deps);
+  const { retry } = context;
+  for (const companion of companions) {
+    const suffix = companion.table.view ? companion.table.id : 'markers';
+    const own = { id: committed.id, retry: retry && { ...retry, key: `${retry.key} ${suffix}` } };
+    await waitingForLocks([companion], { ...context, ...own, isFollowUp: true }, deps).catch(
+      (error: Error) => {
+        throw companionUnchanged(companion, error);
+      },
+    );
+  }
+  return committed;
+}
+
+/** The first gives the transaction its result. */
+type Mutations = readonly [Mutation, ...Mutation[]];
+
+interface Context extends CommitContext {
+  /** Present if the mutation completes a committed one. It may then find nothing. */
+  readonly isFollowUp?: true;
+}
+
+async function waitingForLocks(mutations: Mutations, context: Context, deps: CommitDeps) {
+  for (let tries = 1; ; tries++) {
+    try {
+      return await new ChangeCommit(mutations, context, deps).run();
+    } catch (error) {
+      const isLocked = error instanceof RowsLocked && tries < CHANGE_TRIES_MAX;
+      if (!(isLocked && (await untilInsertsEnd(deps, error.inserts)))) throw error;
+    }
+  }
+}
+
+/** What one attempt has found. Without `batch` there is nothing to commit, or not yet. */
+interface Attempt {
+  readonly result: Committed;
+  /** One for each table, unless another attempt of the transaction has committed. */
+  readonly decisions: readonly Decision[];
+  readonly batch?: ReturnType<Parameters<CommitDeps['catalog']['commit']>[0]> | undefined;
+  /** What has to happen before the next attempt. */
+  readonly prepare?: () => Promise<void>;
+}
+
+class ChangeCommit {
+  readonly #mutation: Mutation;
+  readonly #context: Context;
+  readonly #deps: CommitDeps;
+  readonly #tables: readonly TableMutation[];
+  /** Whether a commit is in doubt. This stays true only if the server stops during the commit. */
+  #isCommitting = false;
+
+  constructor(mutations: Mutations, context: Context, deps: CommitDeps) {
+    [this.#mutation] = mutations;
+    this.#context = context;
+    this.#deps = deps;
+    const { id, signal, retry, queueMsMax } = context;
+    const { accountId } = deps.catalog.forAccount(this.#mutation.table.account);
+    const sender = { accountId, ...(queueMsMax !== undefined && { queueMsMax }) };
+    const execute = deps.engine.sqlOverFiles(sender, signal);
+    const isDone = (state: CatalogState) => committedWith(state, retry) !== undefined;
+    this.#tables = mutations.map(
+      (each) => new TableMutation(deps, { ...each, execute, transaction: id }, { signal, isDone }),
+    );
+  }
+
+  async run(): Promise<Committed> {
+    const { catalog, reached } = this.#deps;
+    let done: Attempt | undefined;
+    try {
+      for (const table of this.#tables) table.checkTargets(catalog.state);
+      this.#checkReverted(catalog.state);
+      done = await this.#committed();
+      reached('change: recorded');
+      return done.result;
+    } finally {
+      if (!this.#isCommitting) {
+        for (const [at, table] of this.#tables.entries()) table.end(done?.decisions[at]);
+      }
+    }
+  }
+
+  /** A change of type first converts what is stored, and makes writes wait only for the rest. */
+  async #committed(): Promise<Attempt> {
+    const { typeChange, table } = this.#mutation;
+    const { log, id } = this.#context;
+    const attempts = () => this.#attempts(CHANGE_TRIES_MAX);
+    const done =
+      typeChange === undefined
+        ? await attempts()
+        : ((await this.#attempts(UNLOCKED_TRIES)) ??
+          (await log.whileLocked(id, table.id, attempts)));
+    if (done === undefined) throw typeChange ? keptWritingError() : busyError();
+    return done;
+  }
+
+  /** Resolves with undefined if none of them has committed. */
+  async #attempts(count: number): Promise<Attempt | undefined> {
+    for (let tries = 0; tries < count; tries++) {
+      if (tries === 0 || this.#mutation.typeChange)
+        for (const table of this.#tables) await table.sealHotRows();
+      const done = await this.#deps.magnetic.manifests.reading(async () => {
+        for (const table of this.#tables) await table.computeOutcomes();
+        return await this.#commit();
+      });
+      if (done !== undefined) return done;
+    }
+    return undefined;
+  }
+
+  async #commit(): Promise<Attempt | undefined> {
+    let attempt: Attempt | undefined;
+    const isCommitted = await this.#deps.catalog.commit((state) => {
+      // Being called again means that the previous record was not committed.
+      this.#isCommitting = false;
+      attempt = this.#decide(state);
+      this.#isCommitting = attempt?.batch !== undefined;
+      return attempt?.batch;
+    });
+    this.#isCommitting = false;
+    if (attempt?.prepare === undefined) return isCommitted || !attempt?.batch ? attempt : undefined;
+    await attempt.prepare();
+    return undefined;
+  }
+
+  /** Returns undefined if there are objects whose outcome is not known. */
+  #decide(state: CatalogState): Attempt | undefined {
+    const { id, retry, alongside, isFollowUp } = this.#context;
+    const earlier = committedWith(state, retry);
+    if (earlier !== undefined) return { result: earlier, decisions: [] };
+    this.#checkReverted(state);
+    const stamp = { mutationId: id, atMs: this.#deps.clock.nowMs() };
+    const decisions = this.#tables.map((table) => table.decide(state, stamp));
+    if (!decisions.every((each) => each !== undefined)) return undefined;
+    if (!isFollowUp && decisions.every(({ isEmpty }) => isEmpty)) this.#tables[0]!.checkErased();
+    const { rows, restoredRows } = decisions[0]!;
+    const found = { result: { id, rows, restoredRows }, decisions };
+    if (decisions.some(({ offloaded }) => offloaded))
+      return { ...found, prepare: () => this.#inline(decisions) };
+    // The first table has the key, even if it has no changes: a retry must not find later rows.
+    const key = alongside === undefined ? retry?.key : undefined;
+    const commits = decisions.flatMap(({ commit, isEmpty }, at) => {
+      if (at === 0 && key !== undefined) return { ...commit, key };
+      return isEmpty ? [] : commit;
+    });
+    const batch = batchOf([...(alongside ? [alongside(state, rows)] : []), ...commits]);
+    if (batch === undefined || JSON.stringify(batch).length < 900_000) return { ...found, batch };
+    throw tooLargeForOlderMembers();
+  }
+
+  /** Makes offloaded tiles resident. They stay so while their table has staged changes. */
+  async #inline(decisions: readonly Decision[]): Promise<void> {
+    for (const { offloaded = [] } of decisions) {
+      for (const manifest of offloaded) await inlineManifest(this.#deps, manifest);
+    }
+  }
+
+  /** Throws ValidationException if no table has the rows of the mutation that is to be undone. */
+  #checkReverted({ tiles }: CatalogState): void {
+    const { clock, keepDeletedMs = Number.POSITIVE_INFINITY } = this.#deps;
+    const { reverts, companions = [] } = this.#mutation;
+    if (reverts === undefined || this.#context.isFollowUp) return;
+    // Expired rows are removed tile by tile, so those that are left may be only a part.
+    const isKept = [this.#mutation, ...companions]
+      .flatMap(({ table }) => tiles.resident(table.id))
+      .flatMap(({ deleted = [] }) => deleted)
+      .some(
+        ({ mutationId, atMs }) => mutationId === reverts && atMs > clock.nowMs() - keepDeletedMs,
+      );
+    if (isKept) return;
+    throw validation(
+      `Mutation '${reverts}' has no deleted rows in this table: the id is unknown, or its rows have ` +
+        'expired or been restored already. SHOW MUTATIONS lists what can be undone.',
+    );
+  }
+}
+
+function tooLargeForOlderMembers(): ServiceError {
+  return validation(
+    'A statement can change so many objects when all members run this version without ' +
+      '--compatible-with. Until then, divide it into several statements, each for a part of the time.',
+  );
+}
+
+function companionUnchanged({ name, table }: Mutation, cause: Error): ServiceError {
+  return validation(
+    `The rows were changed, but not their ${table.view ? 'view' : 'markers'}. Repeat the statement for ` +
+      `${quotedName(name.database)}.${quotedName(name.table)}, where it failed: ${cause.message}`,
+  );
+}
