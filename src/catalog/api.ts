@@ -109,6 +109,7 @@ export {
   releaseOfFormat,
 } from './log/compatibility.ts';
 export { type CatalogMetadata, operationsOfEntry } from './log/operation-log.ts';
+export { fitsRecord } from './log/record-codec.ts';
 export { missingTable } from './missing.ts';
 export type { TransactionEnded } from './operations.ts';
 export {
@@ -174,9 +175,23 @@ export { freeNames, type NameCounts } from './tables/unused-names.ts';
 export { type Erasure, type ErasureParty, erasureOf } from './tiles/erasures.ts';
 export { manifestOf, offloadOperation } from './tiles/offloading.ts';
 export type { ReadSet } from './tiles/read-set.ts';
-export { type StoredFiles, storedFiles, storedObjects } from './tiles/stored-objects.ts';
-export { areEpochsCurrent, differencesIn, isWithinSchema, readSetOf } from './tiles/tile-commit.ts';
+export {
+  objectsIn,
+  referencedFiles,
+  type StoredFiles,
+  stagedObjects,
+  storedFiles,
+  storedObjects,
+} from './tiles/stored-objects.ts';
+export {
+  areEpochsCurrent,
+  differencesIn,
+  hasStagedChanges,
+  isWithinSchema,
+  readSetOf,
+} from './tiles/tile-commit.ts';
 export { type CompletedStatements, completedBy } from './transactions/completed-statements.ts';
+export { withoutStaged } from './transactions/fold-staged.ts';
 export { untilInsertsEnd } from './transactions/insert-waits.ts';
 export {
   type CommittedInsert,
@@ -188,6 +203,11 @@ export {
   type OpenInsert,
   openInsert,
 } from './transactions/inserts.ts';
+export {
+  type StagedChanges,
+  stagingOperations,
+  withStaged,
+} from './transactions/staged-changes.ts';
 export type { TableLock } from './transactions/table-locks.ts';
 export { asOrdinaryTable, movedViewLinks } from './views/copied-views.ts';
 export { kindOfTable } from './views/decide-view.ts';

@@ -1,18 +1,13 @@
 /** Translates an operation into the change event that stores, caches and background tasks receive. */
 import { assertDefined, assertNever } from '../base/assert.ts';
 import type { GenerationId, TableId, TileId } from '../base/brand.ts';
-import {
-  generationsOf,
-  type IndexEntries,
-  storedIn,
-  type Tile,
-  tileObjectFromJson,
-  withBase,
-} from '../tiles/api.ts';
+import { generationsOf, type IndexEntries, storedIn, type Tile, withBase } from '../tiles/api.ts';
 import type { CatalogChange, TileChanges } from './catalog.ts';
 import { type CatalogState, tableOf, tablesOfAccount } from './catalog-state.ts';
 import type { SingleOperation, TileDifference, TileOperation } from './operations.ts';
+import { objectsIn, stagedObjects } from './tiles/stored-objects.ts';
 import { tilesOf } from './tiles/tile-commit.ts';
+import type { StagedChanges } from './transactions/staged-changes.ts';
 
 export function changesOf(
   before: CatalogState,
@@ -41,10 +36,12 @@ function changeOf(
     }
     case 'table-deleted': {
       const table = tableOf(before, operation.id);
+      const tiles = removedTiles(before.tiles.entries(table.id));
+      const staged = discardedKeys(before, (each) => each.table === table.id);
       return {
         kind: 'table-deleted',
         table,
-        tiles: removedTiles(before.tiles.entries(operation.id)),
+        tiles: { ...tiles, retired: [...tiles.retired, ...staged] },
       };
     }
     case 'view-created':
@@ -73,12 +70,15 @@ function changeOf(
     case 'manifest-dropped':
     case 'manifest-inlined':
       return tileChangeOf(before, after, operation);
+    case 'transaction-ended':
+      return discarding(discardedKeys(before, ({ id }) => id === operation.id));
+    case 'commits-fenced':
+      return discarding(discardedKeys(before, ({ table }) => table === operation.table));
     case 'insert-opened':
     case 'table-locked':
-    case 'transaction-ended':
+    case 'changes-staged':
     case 'refresh-started':
     case 'refresh-failed':
-    case 'commits-fenced':
     case 'erasure-progressed':
       return { kind: 'tiles-changed', tiles: NO_CHANGES };
     case 'bins-reopened':
@@ -157,6 +157,19 @@ function removedTiles({ tiles, manifests }: IndexEntries): TileChanges {
   };
 }
 
+function discarding(retired: readonly string[]): CatalogChange {
+  return { kind: 'tiles-changed', tiles: { ...NO_CHANGES, retired, wereStaged: true } };
+}
+
+/** Returns the keys of the objects that only these staged changes name. */
+function discardedKeys(
+  before: CatalogState,
+  isDiscarded: (staged: StagedChanges) => boolean,
+): readonly string[] {
+  const discarded = [...before.staged.values()].filter(isDiscarded);
+  return discarded.flatMap((each) => stagedObjects(before, each)).map(({ key }) => key);
+}
+
 function tilesChanged(
   before: CatalogState,
   after: CatalogState,
@@ -221,12 +234,13 @@ function tilesChanged(
  * Returns the keys of the objects that the tile no longer references. An object stays referenced if
  * all its rows were deleted or restored, or if it is the base of a deletion list.
  */
-function retiredBy(
-  { removed, added, deleted = [] }: TileDifference,
-  tile: Tile,
-): readonly string[] {
-  const now = [...added, ...deleted.map(([, object]) => object)].map(tileObjectFromJson);
-  const kept = new Set(now.flatMap(withBase).map(({ key }) => key));
+function retiredBy(difference: TileDifference, tile: Tile): readonly string[] {
+  const { removed } = difference;
+  const kept = new Set(
+    objectsIn(difference)
+      .flatMap(withBase)
+      .map(({ key }) => key),
+  );
   const keys = new Set(removed);
   const bases = tile.objects.flatMap(({ key, base }) =>
     base !== undefined && keys.has(key) ? base.key : [],

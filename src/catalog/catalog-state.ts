@@ -25,6 +25,7 @@ import type { AccountKey, DatabaseEntry, TableEntry } from './tables/entries.ts'
 import type { Erasure } from './tiles/erasures.ts';
 import type { EpochKey } from './tiles/read-set.ts';
 import { type Inserts, NO_INSERTS } from './transactions/inserts.ts';
+import type { StagedChanges } from './transactions/staged-changes.ts';
 import type { TableLock } from './transactions/table-locks.ts';
 
 /** The state shared by all accounts. */
@@ -73,6 +74,8 @@ export interface CatalogState extends SharedState {
   readonly placements: ReadonlyMap<AccountKey, Placement>;
   readonly inserts: Inserts;
   readonly locks: readonly TableLock[];
+  /** The mutations that are being recorded in parts, by their id. */
+  readonly staged: ReadonlyMap<string, StagedChanges>;
 }
 
 export interface CompletedMutation {
@@ -111,6 +114,7 @@ export const EMPTY_CATALOG: CatalogState = {
   placements: new Map(),
   inserts: NO_INSERTS,
   locks: [],
+  staged: new Map(),
   tables: PersistentMap.empty(),
   tiles: TileIndex.empty,
   shards: 1,
@@ -165,6 +169,7 @@ export function onlyTables(state: CatalogState, tables: readonly TableEntry[]): 
     placements: new Map(),
     inserts: { open: state.inserts.open.filter(({ table }) => ids.has(table)), committed: [] },
     locks: [],
+    staged: new Map(),
   };
 }
 

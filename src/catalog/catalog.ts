@@ -163,6 +163,8 @@ export interface TileChanges {
   readonly retired: readonly string[];
   /** Present if the tiles have only moved into or out of a manifest. */
   readonly isMove?: true;
+  /** Present if the retired objects are those of staged changes that have been discarded. */
+  readonly wereStaged?: true;
 }
 
 export interface TileGeneration {
@@ -316,7 +318,7 @@ export interface Catalog {
     options?: { readonly leavesUnknown?: boolean },
   ): Promise<boolean>;
 
-  /** Fails all commits in progress on the table, so that none can reference an existing upload. */
+  /** Fails all commits in progress on the table, and discards what they have staged. */
   fenceCommits(table: TableId): Promise<void>;
 
   recordErasure(progress: ErasureProgress): Promise<void>;

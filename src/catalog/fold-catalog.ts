@@ -33,6 +33,12 @@ import { withProgress, withRequest } from './tiles/erasures.ts';
 import { foldTiles } from './tiles/fold-tiles.ts';
 import type { EpochKey } from './tiles/read-set.ts';
 import { checkReadSet } from './tiles/tile-commit.ts';
+import {
+  foldStaged,
+  wholeCommit,
+  withoutCommitted,
+  withStagedEmptied,
+} from './transactions/fold-staged.ts';
 import { foldTransactions, withoutTransactionsOn } from './transactions/fold-transactions.ts';
 import { withSealedRows } from './transactions/inserts.ts';
 import { foldExpiry } from './views/fold-expiry.ts';
@@ -77,11 +83,11 @@ export function foldCatalog(state: CatalogState, operation: Operation): CatalogS
       const sealed = withSealedInserts(foldTiles(state, operation), operation);
       return withReplacingLoads(foldExpiry(foldViews(sealed, operation), operation), operation);
     }
-    case 'mutation-committed': {
+    case 'changes-staged':
       checkReadSet(state, operation);
-      const changed = foldViews(foldTiles(state, operation), operation);
-      return withCompletion(withEffect(withUndoneImport(changed, operation), operation), operation);
-    }
+      return foldStaged(state, operation);
+    case 'mutation-committed':
+      return foldMutation(state, wholeCommit(state, operation));
     case 'insert-opened':
     case 'table-locked':
       return foldTransactions(state, operation);
@@ -92,8 +98,10 @@ export function foldCatalog(state: CatalogState, operation: Operation): CatalogS
     case 'refresh-failed':
     case 'bins-reopened':
       return foldRefreshes(state, operation);
-    case 'commits-fenced':
-      return withEpoch(state, `table ${operation.table}`, operation.epoch);
+    case 'commits-fenced': {
+      const { table, epoch } = operation;
+      return withEpoch(withStagedEmptied(state, table), `table ${table}`, epoch);
+    }
     case 'erasure-progressed':
       return { ...state, erasures: withProgress(state.erasures, operation.progress) };
     case 'batch':
@@ -111,6 +119,12 @@ export function foldCatalog(state: CatalogState, operation: Operation): CatalogS
     default:
       return foldAccount(state, operation);
   }
+}
+
+function foldMutation(state: CatalogState, mutation: MutationCommitted): CatalogState {
+  checkReadSet(state, mutation);
+  const changed = foldViews(foldTiles(withoutCommitted(state, mutation), mutation), mutation);
+  return withCompletion(withEffect(withUndoneImport(changed, mutation), mutation), mutation);
 }
 
 function withSealedInserts(state: CatalogState, { read, changed }: TileSealed): CatalogState {

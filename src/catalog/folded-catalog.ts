@@ -1,7 +1,7 @@
 /**
- * Implements the catalog on the metadata log. Reads use the state folded from all operations. A change
- * is validated against this state (decide-*.ts) and appended, and is durable when its promise
- * resolves.
+ * Implements the catalog on the metadata log. Reads use the state folded from all operations. A
+ * change is validated against this state (decide-*.ts) and appended, and is durable when its
+ * promise resolves.
  *
  * The state before the last operation is kept too, so that listeners can be given the entry of a
  * deleted table.
@@ -37,6 +37,7 @@ import type { SchemaAdditions } from './tables/table-schema.ts';
 import type { ErasureProgress } from './tiles/erasures.ts';
 import type { EpochKey } from './tiles/read-set.ts';
 import { areEpochsCurrent, CommitConflict, readSetOf, tilesOf } from './tiles/tile-commit.ts';
+import { wholeCommit } from './transactions/fold-staged.ts';
 import { type CommitsSince, RecentCommits } from './transactions/recent-commits.ts';
 
 export interface CatalogOptions {
@@ -88,8 +89,9 @@ class FoldedCatalog implements Catalog {
       const changes = operationsIn(operation).flatMap((each, at, all) => {
         const before = this.#before;
         this.#before = at === all.length - 1 ? state : foldCatalog(before, each);
-        this.#recent.add(before, each, index);
-        return changesOf(before, this.#before, each);
+        const whole = each.kind === 'mutation-committed' ? wholeCommit(before, each) : each;
+        this.#recent.add(before, whole, index);
+        return changesOf(before, this.#before, whole);
       });
       for (const change of changes) for (const listener of this.#listeners) listener(change);
     });
@@ -140,9 +142,9 @@ class FoldedCatalog implements Catalog {
       try {
         await this.#log.change((state) => {
           const decided = decide(state);
-          const parts = decided
-            ? operationsIn(decided).map((each) => withReadSet(state, each))
-            : [];
+          const parts = (decided ? operationsIn(decided) : []).map((each) =>
+            withReadSet(state, each),
+          );
           const operation = parts.every((each) => each !== undefined) ? batchOf(parts) : undefined;
           if (operation !== undefined && crossesFence(state, operation))
             throw isRoutine(operation) ? new CommitConflict('fenced') : accountIsMoving();
@@ -269,7 +271,10 @@ function withReadSet(state: CatalogState, operation: TableOperation): TableOpera
   if ('read' in operation && operation.read !== undefined)
     return areEpochsCurrent(state, operation.read) ? operation : undefined;
   const tiles = tilesOf(operation);
-  const table = tiles[0] === undefined ? undefined : state.tiles.tile(tiles[0])?.table;
+  const id = operation.kind === 'mutation-committed' ? operation.staged : undefined;
+  const staged = id === undefined ? undefined : state.staged.get(id);
+  const { table } =
+    staged ?? (tiles[0] === undefined ? undefined : state.tiles.tile(tiles[0])) ?? {};
   const read = table !== undefined && { read: readSetOf(state, { table, tiles }) };
   return { ...operation, ...read };
 }

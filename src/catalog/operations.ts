@@ -319,7 +319,10 @@ export type MutationEffect =
 
 /** Replaces objects in any number of tiles of one table. Queries see the change atomically. */
 export interface MutationCommitted extends TileCommit<'mutation-committed'> {
+  /** With `staged`, each overrides what is staged for its tile, and an empty one cancels that. */
   readonly tiles: readonly TileDifference[];
+  /** The id of staged changes that are committed too (transactions/staged-changes.ts). */
+  readonly staged?: string;
   /** The times at which rows have changed. */
   readonly changed?: readonly MsRange[];
   readonly atMs: number;
@@ -331,6 +334,22 @@ export interface MutationCommitted extends TileCommit<'mutation-committed'> {
   /** The idempotency key that identifies retries; absent if the client gave no token. */
   readonly key?: string;
   readonly effect?: MutationEffect;
+}
+
+/** The difference of a tile, or a part of it. An empty one removes what is staged for the tile. */
+export interface StagedDifference extends TileDifference {
+  /** For any part but the first, the number of keys and objects in the parts before it. */
+  readonly offset?: number;
+}
+
+/** Records a part of a mutation without applying it. The first one creates the entry `id`. */
+export interface ChangesStaged extends TileCommit<'changes-staged'> {
+  readonly id: string;
+  readonly table: TableId;
+  /** The process that runs the transaction. */
+  readonly member: string;
+  readonly atMs: number;
+  readonly tiles: readonly StagedDifference[];
 }
 
 /** Fills tiles that no query reads yet: those of a staged table, or of an arriving account. */
@@ -352,7 +371,10 @@ export interface TableLocked extends OperationOf<'table-locked'> {
   readonly atMs: number;
 }
 
-/** Ends whatever has this id, after a commit or a rollback. The id may be unknown. */
+/**
+ * Ends whatever has this id, which may be nothing: an INSERT, a lock, or staged changes. The new
+ * objects of staged changes become garbage, so they must not be committed afterwards.
+ */
 export interface TransactionEnded extends TileCommit<'transaction-ended'> {
   readonly id: string;
   readonly atMs: number;
@@ -563,7 +585,7 @@ export function operationsIn<Part extends SingleOperation>(
 }
 
 /** The operations on the rows of a table, which Catalog.commit() takes. */
-export type TableOperation = TileOperation | ProgressOperation;
+export type TableOperation = TileOperation | ChangesStaged | ProgressOperation;
 export type Commit = TableOperation | Batch<TableOperation>;
 
 export type SingleOperation =

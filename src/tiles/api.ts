@@ -44,7 +44,7 @@ export type {
   TileMerge,
   TileSealed,
 } from './tile-changes.ts';
-export { sealed } from './tile-changes.ts';
+export { liesIn, sealed } from './tile-changes.ts';
 export { type IndexEntries, type LoadedManifests, TileIndex } from './tile-index.ts';
 export {
   cutsOf,

@@ -1,6 +1,6 @@
 /**
- * The changes that can be applied to a tile. The catalog's records are these changes plus a version
- * and a kind; times and coordinates are decimal strings there and bigints here.
+ * The changes that can be applied to a tile. The catalog's operations are these changes plus a
+ * kind; times and coordinates are decimal strings there and bigints here.
  *
  *     generation opened   new writes go to a new generation; the previous one is frozen
  *     generation frozen   the same, but the next write must open a generation first
@@ -117,11 +117,16 @@ export function sealed(
     keys.add(object.key);
   }
   const isSealed = (id: GenerationId | undefined) => generations.some((one) => one === id);
-  const kept = tile.objects.filter(({ key }) => !removed.includes(key));
+  const gone = new Set(removed);
+  const kept = tile.objects.filter(({ key }) => !gone.has(key));
+  const remainders = new Map<string, readonly DeletedRows[]>();
+  for (const rows of deleted) {
+    const origin = remainderOf[rows.object.key];
+    if (origin !== undefined) remainders.set(origin, [...(remainders.get(origin) ?? []), rows]);
+  }
   const earlier = (tile.deleted ?? []).flatMap((rows) => {
     const { key } = rows.object;
-    if (!removed.includes(key)) return rows;
-    return deleted.filter(({ object }) => remainderOf[object.key] === key);
+    return gone.has(key) ? (remainders.get(key) ?? []) : rows;
   });
   return {
     ...withDeleted(tile, [...new Set([...earlier, ...deleted])]),
@@ -203,7 +208,7 @@ function partedAt(
   return [below(rectangle, cut), above(rectangle, cut)];
 }
 
-function liesIn({ minTime, maxTime }: TileObject, { timeLo, timeHi }: Rectangle): boolean {
+export function liesIn({ minTime, maxTime }: TileObject, { timeLo, timeHi }: Rectangle): boolean {
   return timeLo <= minTime && maxTime < timeHi;
 }
 

@@ -7,7 +7,7 @@
  * A segment is stored only if its number is free, so two processes cannot both continue a chain.
  */
 import { BACKUP_BUNDLE_BYTES } from '../../base/limits/backup.ts';
-import { storedFiles } from '../../catalog/api.ts';
+import { referencedFiles } from '../../catalog/api.ts';
 import { type LogEntry, LogTrimmed } from '../../substrate/wal/api.ts';
 import { bundleSegments, isBundled, SegmentFiles } from '../repository/bundles.ts';
 import {
@@ -92,14 +92,14 @@ export class ChainWriter {
     const { copies, captureMetadata, index, logs, metadataLog } = deps;
     await lock.cancelSweeps();
     // Most objects are copied first, because the logs cannot be truncated after this step.
-    await copies.copyMissing(repository, storedFiles(captureMetadata().state));
+    await copies.copyMissing(repository, referencedFiles(captureMetadata().state));
     index.retain(new Map(logs().map((log) => [log, 0])));
     const first = await firstEntriesOf(deps);
     const metadata = captureMetadata();
     const after = await index.restart(first);
     const watermark = new Map([...first, [metadataLog, metadata.position]]);
     index.retain(watermark);
-    await copies.copyMissing(repository, storedFiles(metadata.state));
+    await copies.copyMissing(repository, referencedFiles(metadata.state));
     const progress: Progress = {
       chain: newName(),
       segment: 0,

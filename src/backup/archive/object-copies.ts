@@ -14,7 +14,7 @@ import { FingerprintSet } from '../../base/collections/fingerprint-set.ts';
 import { forEachLimited } from '../../base/concurrency/for-each-limited.ts';
 import { BACKUP_COPIES_AT_ONCE_MAX, BACKUP_VERIFIED_OBJECTS } from '../../base/limits/backup.ts';
 import { KEYS_PER_TURN } from '../../base/limits/manifests.ts';
-import { type CatalogState, type StoredFiles, storedFiles } from '../../catalog/api.ts';
+import { type CatalogState, referencedFiles, type StoredFiles } from '../../catalog/api.ts';
 import { copyWhole, type Disk, isMissing, removeIfThere } from '../../host/files/disk.ts';
 import { type Random, randomHex } from '../../host/random.ts';
 import { nextTurn } from '../../host/timers.ts';
@@ -113,7 +113,7 @@ export class ObjectCopies {
   /** Tries again to copy the lost objects that are still stored, and forgets the others. */
   async copyLost(repository: Destination, state: CatalogState): Promise<void> {
     const forgotten = new Set(this.lost);
-    const stored = storedFiles(state, new Set([...this.lost].map(tableOfKey)));
+    const stored = referencedFiles(state, new Set([...this.lost].map(tableOfKey)));
     for await (const batch of this.#batches(repository, stored)) {
       await this.copyIfGone(
         repository,

@@ -2,7 +2,7 @@
  * Stores a snapshot of a data directory or cluster, for `tessera backup create`. A snapshot is a
  * timeline with a single restore point, so it never expires.
  */
-import { storedFiles } from '../../catalog/api.ts';
+import { referencedFiles } from '../../catalog/api.ts';
 import type { Objects } from '../../substrate/objects/api.ts';
 import { listKeys } from '../repository/chains.ts';
 import {
@@ -62,7 +62,7 @@ async function store(repository: Repository, lock: UploadLock, options: Snapshot
     for await (const each of segmentsWith(logs, NO_POSITION)) {
       await objects.putIfAbsent(segmentKey(chain, segment++), await encodeSegment(each));
     }
-    const stored = storedFiles(metadata.state);
+    const stored = referencedFiles(metadata.state);
     await copies.copyMissing(repository, stored);
     if (repository.hasLeftovers) await copies.verify(repository, stored, { readsAll: true });
     await copyFiles(timeline);

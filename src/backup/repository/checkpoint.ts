@@ -130,7 +130,7 @@ export async function snapshotOf({ state, position }: CapturedMetadata): Promise
   return { position, ...(await encodeSnapshot(catalogModel.snapshot, state, position)) };
 }
 
-/** Returns the checkpoint's manifests, and the objects of its resident tiles. */
+/** Returns the checkpoint's manifests, and the objects of its resident tiles and staged changes. */
 export function filesOf({ snapshot }: Checkpoint): readonly CopiedObject[] {
   const { name: key, bytes, position } = snapshot;
   return [...decodeSnapshot(namedFilesCodec, bytes, { key, position })];

@@ -1,7 +1,12 @@
 /** What the backup has to know about the records of the metadata log. */
-import { differencesIn, manifestOf, type Operation, operationsOfEntry } from '../../catalog/api.ts';
+import {
+  differencesIn,
+  manifestOf,
+  type Operation,
+  objectsIn,
+  operationsOfEntry,
+} from '../../catalog/api.ts';
 import type { LogEntry } from '../../substrate/wal/api.ts';
-import { tileObjectFromJson } from '../../tiles/api.ts';
 import type { CopiedObject } from './checkpoint.ts';
 
 /** Operations that a server appends by itself, and that change nothing that a user could see. */
@@ -19,6 +24,7 @@ const MAINTENANCE: ReadonlySet<Operation['kind']> = new Set<Operation['kind']>([
   'shards-fixed',
   'shards-added',
   'shard-owned',
+  'changes-staged',
   'insert-opened',
   'table-locked',
   'transaction-ended',
@@ -29,20 +35,20 @@ const MAINTENANCE: ReadonlySet<Operation['kind']> = new Set<Operation['kind']>([
   'erasure-progressed',
 ]);
 
-/** Returns the objects and manifests that the records add to the tile index. */
+/** Returns the objects and manifests that the records add to the tile index, or stage. */
 export function addedObjects(records: readonly LogEntry[]): readonly CopiedObject[] {
   return records.flatMap(operationsOfEntry).flatMap((operation): readonly CopiedObject[] => {
     if (operation.kind === 'tiles-offloaded') return [manifestOf(operation)];
-    return differencesIn(operation).flatMap(({ added, deleted = [] }) =>
-      [...added, ...deleted.map(([, object]) => object)].map(tileObjectFromJson),
-    );
+    const isStaging = operation.kind === 'changes-staged';
+    return (isStaging ? operation.tiles : differencesIn(operation)).flatMap(objectsIn);
   });
 }
 
 export function isUserChange(entry: LogEntry): boolean {
   return operationsOfEntry(entry).some((operation) => {
     if (operation.kind !== 'mutation-committed') return !MAINTENANCE.has(operation.kind);
-    return operation.tiles.length > 0 && operation.effect?.kind !== 'view-refreshed';
+    const hasTiles = operation.tiles.length > 0 || operation.staged !== undefined;
+    return hasTiles && operation.effect?.kind !== 'view-refreshed';
   });
 }
 

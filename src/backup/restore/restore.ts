@@ -9,7 +9,12 @@
 import type { GenerationId, TableId } from '../../base/brand.ts';
 import { forEachLimited } from '../../base/concurrency/for-each-limited.ts';
 import { BACKUP_COPIES_AT_ONCE_MAX } from '../../base/limits/backup.ts';
-import { type CatalogState, storedFiles, type TableEntry } from '../../catalog/api.ts';
+import {
+  type CatalogState,
+  storedFiles,
+  type TableEntry,
+  withoutStaged,
+} from '../../catalog/api.ts';
 import { type Disk, removeIfThere } from '../../host/files/disk.ts';
 import type { Random } from '../../host/random.ts';
 import { isManifestKey, objectsInManifests } from '../../magnetic/api.ts';
@@ -184,7 +189,8 @@ export async function restoreLogs(
     throw new BackupDamaged(`metadata records before ${endOf(metadataLog)} are missing`);
   }
   const { credentials } = checkpoint;
-  const state = catalogAt(checkpoint, records);
+  // Nobody is left to commit what was staged, so its objects are not restored either.
+  const state = withoutStaged(catalogAt(checkpoint, records), () => true);
   const later = `all tables: any changes after ${new Date(point.atMs).toISOString()}`;
   const losses = [
     ...(cutShort === undefined ? [] : [{ what: later, reason: cutShort }]),

@@ -14,7 +14,7 @@ import {
   BACKUP_INSPECTION_MS,
   BACKUP_VERIFICATION_MS,
 } from '../../base/limits/backup.ts';
-import { type CatalogState, storedFiles } from '../../catalog/api.ts';
+import { type CatalogState, referencedFiles } from '../../catalog/api.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Logger } from '../../host/logger.ts';
 import type { Random } from '../../host/random.ts';
@@ -117,7 +117,7 @@ export class Upkeep {
     const isDue = pauseMs <= BACKUP_INSPECTION_MS || (!isLast && this.#hasPassed('check', pauseMs));
     if (this.#health === undefined || objects > foregroundObjectsMax || !isDue) return;
     await requireSegments(repository.objects, chain, this.#health.firstNeeded, segment);
-    this.#logRepairs(await copies.copyMissing(repository, storedFiles(state)));
+    this.#logRepairs(await copies.copyMissing(repository, referencedFiles(state)));
     files?.recheck();
     this.#lastMs.check = clock.elapsedMs();
   }
@@ -182,7 +182,7 @@ export class Upkeep {
   async #verify(repository: Repository, checkpoint: Checkpoint, state: CatalogState) {
     const { clock, copies, files } = this.#deps;
     const nowMs = clock.nowMs();
-    const objects = storedFiles(state);
+    const objects = referencedFiles(state);
     this.#logRepairs(await verifyChain(repository, { checkpoint, objects, copies, nowMs }));
     files?.invalidate();
     return nowMs;

@@ -86,6 +86,13 @@ export const OBJECT_RETRY_MS_MAX = 60_000;
  * larger is refused. Background work divides its changes to fit. @public
  */
 export const METADATA_RECORD_BYTES_MAX = 1024 * 1024;
+/** Size up to which a mutation is committed by a single record. A larger one is staged first. */
+export const COMMIT_RECORD_BYTES_MAX = 960 * 1024;
+/**
+ * Size at which a record of staged changes is full. Other changes of the catalog wait while it is
+ * appended, and it needs room for the description of one more object.
+ */
+export const STAGING_RECORD_BYTES = 256 * 1024;
 /**
  * The part of a seal's record that describes objects. The rest has room for REPLACING_LOADS_MAX ids
  * of loads, the changed times and the read set.

@@ -19,7 +19,7 @@ export function crossesFence(state: CatalogState, operation: Operation): boolean
 
 /** Operations that keep all rows and let no further ones in change no account. */
 function changedAccounts(
-  { tables, tiles }: CatalogState,
+  { tables, tiles, staged }: CatalogState,
   operation: SingleOperation,
 ): readonly (AccountKey | undefined)[] {
   const ofTable = (id: TableId | undefined) => (id === undefined ? id : tables.get(id)?.account);
@@ -30,8 +30,13 @@ function changedAccounts(
       return [ofTile(operation)];
     case 'objects-added':
       return operation.tiles.map(ofTile);
-    case 'mutation-committed':
-      return [ofTable(tableChangedBy(operation.effect)), ...operation.tiles.map(ofTile)];
+    case 'changes-staged':
+      return [ofTable(operation.table)];
+    case 'mutation-committed': {
+      const entry = operation.staged === undefined ? undefined : staged.get(operation.staged);
+      const named = [entry?.table, tableChangedBy(operation.effect)];
+      return [...named.map(ofTable), ...operation.tiles.map(ofTile)];
+    }
     case 'insert-opened':
       return [ofTable(operation.insert.table)];
     case 'table-locked':

@@ -7,7 +7,7 @@
  *       accounts: [[digits, { databases, account, scheduledQueries, batchLoads, users }]],
  *       users: [UserEntry], areSeparate, changes: [{ id, rows, atMs }], epochs, erasures,
  *       earlierShards: [{ belowTile, shards }], inserts: { open, committed, upserts },
- *       placements: [[digits, Placement]] }
+ *       placements: [[digits, Placement]], staged: [{ id, table, member, tiles }] }
  *
  * The first four fields belong to the default account, and those in `accounts` to the others. A
  * database's tables are derived from the table list. Maps are stored as lists of pairs.
@@ -16,7 +16,7 @@
  * (format-mark.ts). Older versions remain readable. Each also lacks what the ones listed above it
  * lack:
  *
- *  13   the same fields, but not marked for release 0.7.0
+ *  13   no staged changes, and not marked for release 0.7.0
  *  12   no downsampled views and no placements
  *  11   no table traits, calendar bins or retentions of databases
  *  10   no views
@@ -38,6 +38,7 @@ import type { MetadataModel } from '../../substrate/metadata/api.ts';
 import {
   type EarlierShards,
   filesNamedIn,
+  type NamedFile,
   type TileIndexJson,
   tileIndexFromJson,
   tileIndexToJson,
@@ -53,6 +54,7 @@ import { foldCatalog } from '../fold-catalog.ts';
 import { type AccountKey, OWN_ACCOUNT, type TableEntry } from '../tables/entries.ts';
 import { type Erasure, withRequest } from '../tiles/erasures.ts';
 import type { EpochKey } from '../tiles/read-set.ts';
+import { objectsIn } from '../tiles/stored-objects.ts';
 import {
   type AccountJson,
   accountFromJson,
@@ -66,7 +68,14 @@ import { markOfSnapshot, snapshotVersionOf, TRANSACTION_FORMAT, withMark } from 
 import { decodeOperation } from './record-codec.ts';
 import { needsSnapshot12, needsSnapshot13 } from './record-versions.ts';
 import type { CatalogRecord } from './records.ts';
-import { type InsertsJson, insertsFromJson, insertsToJson } from './transactions-json.ts';
+import {
+  type InsertsJson,
+  insertsFromJson,
+  insertsToJson,
+  type StagedJson,
+  stagedFromJson,
+  stagedToJson,
+} from './transactions-json.ts';
 
 // @format metadata-snapshot
 interface CatalogJson extends AccountJson {
@@ -90,6 +99,8 @@ interface CatalogJson extends AccountJson {
   readonly inserts?: InsertsJson;
   /** Present from version 13 on. */
   readonly placements?: readonly (readonly [AccountKey, Placement])[];
+  /** Optional from version 14 on. */
+  readonly staged?: readonly StagedJson[];
 }
 
 export const catalogModel: MetadataModel<CatalogState, CatalogRecord> = {
@@ -117,7 +128,8 @@ export const catalogModel: MetadataModel<CatalogState, CatalogRecord> = {
     'generation-frozen': 1,
     'tile-cut': 1,
     'tile-sealed': 2,
-    'rows-changed': 2,
+    'rows-changed': 3,
+    'changes-staged': 1,
     'tile-divided': 1,
     'tiles-merged': 2,
     'tiles-offloaded': 1,
@@ -151,10 +163,15 @@ export const catalogModel: MetadataModel<CatalogState, CatalogRecord> = {
   },
 };
 
-/** Reads a snapshot only as far as the files that its tile index names directly. */
+/** Reads a snapshot only as far as the files that its tile index and staged changes name directly. */
 export const namedFilesCodec = {
   version: catalogModel.snapshot.version,
-  fromJson: (json: unknown) => filesNamedIn((json as CatalogJson).tiles),
+  *fromJson(json: unknown): Generator<NamedFile> {
+    const { tiles, staged = [] } = json as CatalogJson;
+    yield* filesNamedIn(tiles);
+    for (const difference of staged.flatMap((each) => each.tiles))
+      for (const { key, bytes, crc32 } of objectsIn(difference)) yield { key, bytes, crc32 };
+  },
 };
 
 function versionOf(state: CatalogState): number {
@@ -188,6 +205,7 @@ function toJson(
     ...(state.placements.size > 0 && { placements: [...state.placements] }),
     ...(state.earlierShards.length > 0 && { earlierShards: state.earlierShards }),
     ...(inserts && { inserts }),
+    ...(state.staged.size > 0 && { staged: LazyArray.of(state.staged.values(), stagedToJson) }),
   };
 }
 
@@ -215,6 +233,7 @@ function fromJson(json: CatalogJson, version: number): CatalogState {
     epochs: new Map(json.epochs),
     erasures: json.erasures ?? erasuresOf(json.changes ?? []),
     ...insertsFromJson(json.inserts),
+    staged: new Map(json.staged?.map((each) => [each.id, stagedFromJson(each)])),
     placements: new Map(json.placements),
     tables: PersistentMap.of(tables),
     tiles: tileIndexFromJson(json.tiles),

@@ -1,5 +1,6 @@
 /** Converts operations to the records that store them, and the records of all releases back. */
 import { assertNever } from '../../base/assert.ts';
+import { COMMIT_RECORD_BYTES_MAX } from '../../base/limits/substrate.ts';
 import type {
   AccountOperation,
   MutationEffect,
@@ -31,6 +32,11 @@ export function decodeOperation(record: CatalogRecord): Operation {
   if (record.kind !== 'transaction') return decodeSingle(record);
   if (record.records.length === 0) return { kind: 'format-marked', format: TRANSACTION_FORMAT };
   return { kind: 'batch', operations: record.records.map(decodeSingle) };
+}
+
+/** Whether the operation can be appended as it is, also if it still gets a read set. */
+export function fitsRecord(operation: Operation): boolean {
+  return Buffer.byteLength(JSON.stringify(encodeOperation(operation))) <= COMMIT_RECORD_BYTES_MAX;
 }
 
 function encodeSingle(operation: SingleOperation): SingleRecord {
@@ -67,6 +73,7 @@ function encodeSingle(operation: SingleOperation): SingleRecord {
     case 'tiles-offloaded':
     case 'manifest-inlined':
     case 'manifest-dropped':
+    case 'changes-staged':
     case 'account-moved':
     case 'account-placed':
     case 'account-received':
@@ -111,6 +118,7 @@ function decodeSingle(record: SingleRecord): SingleOperation {
     case 'tiles-offloaded':
     case 'manifest-inlined':
     case 'manifest-dropped':
+    case 'changes-staged':
     case 'account-moved':
     case 'account-placed':
     case 'account-received':
@@ -147,7 +155,12 @@ function rowsFieldsOf(operation: RowsOperation): Partial<RowsChangedRecord> {
   switch (operation.kind) {
     case 'mutation-committed': {
       const { kind: _, key, effect, ...rest } = operation;
-      return { ...rest, ...(key !== undefined && { id: key }), ...(effect && fieldOf(effect)) };
+      return {
+        v: rest.staged === undefined ? 1 : 3,
+        ...rest,
+        ...(key !== undefined && { id: key }),
+        ...(effect && fieldOf(effect)),
+      };
     }
     case 'objects-added': {
       const { kind: _, ...rest } = operation;
@@ -226,9 +239,9 @@ function decodeProgress(record: RowsChangedRecord): RowsOperation | undefined {
 function decodeMutation(record: RowsChangedRecord): RowsOperation {
   const { v: _, id, purged, droppedMeasure, typeChange, refreshCommitted, ...fields } = record;
   const effect = effectOf(record);
-  const { rows, mutationId, changed, restoredRows, tiles, atMs, read } = fields;
+  const { rows, mutationId, changed, restoredRows, staged, tiles, atMs, read } = fields;
   // Restores and moves write the record without anything that describes a statement.
-  if (rows === 0 && (id ?? effect ?? mutationId ?? changed ?? restoredRows) === undefined)
+  if (rows === 0 && (id ?? effect ?? mutationId ?? changed ?? restoredRows ?? staged) === undefined)
     return { kind: 'objects-added', tiles, atMs, ...(read && { read }) };
   return {
     ...fields,

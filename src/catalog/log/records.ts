@@ -62,7 +62,8 @@ interface TilesMergedRecord extends Omit<TilesMerged, 'freezes'>, Versioned {}
 
 /**
  * A mutation, or one of the operations that were given no kind of their own, so that a rollback to
- * the release before stayed possible. Version 2 has `reopened`, which 0.4.0 must not ignore.
+ * the release before stayed possible. Version 2 has `reopened`, which 0.4.0 must not ignore,
+ * and version 3 has `staged`.
  */
 export interface RowsChangedRecord
   extends Omit<MutationCommitted, 'kind' | 'key' | 'effect'>,

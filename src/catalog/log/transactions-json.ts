@@ -1,6 +1,9 @@
-/** The stored form of open INSERTs and table locks, in records and in snapshots. */
+/** The stored form of open INSERTs, table locks and staged changes, in records and in snapshots. */
+import { type Lazy, LazyArray } from '../../base/text/lazy-json.ts';
 import type { CatalogState } from '../catalog-state.ts';
+import type { TileDifference } from '../operations.ts';
 import { type Inserts, NO_INSERTS, type OpenInsert } from '../transactions/inserts.ts';
+import type { StagedChanges } from '../transactions/staged-changes.ts';
 import type { TableLock } from '../transactions/table-locks.ts';
 
 export interface InsertJson extends OpenInsert {
@@ -35,4 +38,16 @@ export function insertsFromJson(json: InsertsJson = NO_INSERTS): Transactions {
     inserts: { ...json, open: json.open.filter(({ isPause }) => !isPause) },
     locks: json.open.filter(({ isPause }) => isPause).map(lockFromJson),
   };
+}
+
+export interface StagedJson extends Omit<StagedChanges, 'tiles'> {
+  readonly tiles: readonly TileDifference[];
+}
+
+export function stagedToJson({ tiles, ...header }: StagedChanges): Lazy<StagedJson> {
+  return { ...header, tiles: new LazyArray(tiles.values()) };
+}
+
+export function stagedFromJson({ tiles, ...header }: StagedJson): StagedChanges {
+  return { ...header, tiles: new Map(tiles.map((difference) => [difference.tile, difference])) };
 }

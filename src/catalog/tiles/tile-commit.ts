@@ -14,6 +14,7 @@ import { isHiddenColumn } from '../../base/rows/hidden-columns.ts';
 import { storedIn, type TileObject, tileVersion } from '../../tiles/api.ts';
 import { type CatalogState, tableOf } from '../catalog-state.ts';
 import type {
+  ChangesStaged,
   SingleOperation,
   TableOperation,
   TileDifference,
@@ -92,7 +93,7 @@ export function areEpochsCurrent(
  */
 export function checkReadSet(
   state: CatalogState,
-  operation: TileOperation | TransactionEnded,
+  operation: TileOperation | ChangesStaged | TransactionEnded,
 ): void {
   const { read } = operation;
   if (read === undefined) return;
@@ -107,11 +108,19 @@ export function checkReadSet(
   if (operation.kind === 'tiles-offloaded' && !isSpanUnchanged(state.tiles, operation)) {
     throw new CommitConflict('the tiles to be offloaded have changed');
   }
+  if (operation.kind === 'tiles-offloaded' && hasStagedChanges(state, read.table)) {
+    throw new CommitConflict('the table has staged changes');
+  }
   for (const object of removedBy(state, operation)) {
     if (!isWithinSchema(object, read.schema)) {
       throw new CommitConflict(`object ${object.key} has columns of a newer schema`);
     }
   }
+}
+
+/** The tiles of such a table are not offloaded, because a commit changes only resident ones. */
+export function hasStagedChanges({ staged }: CatalogState, table: TableId): boolean {
+  return [...staged.values()].some((each) => each.table === table);
 }
 
 function removedBy({ tiles }: CatalogState, operation: TableOperation): readonly TileObject[] {

@@ -2,6 +2,7 @@
 import type { TableId } from '../../base/brand.ts';
 import type { CatalogState } from '../catalog-state.ts';
 import type { InsertOpened, TableLocked, TransactionEnded } from '../operations.ts';
+import { withoutStaged } from './fold-staged.ts';
 import { withEndedInsert, withOpenInsert, withoutInsertsInto } from './inserts.ts';
 
 /** Each of them always applies, because a snapshot of 0.4.0 may have lost what it refers to. */
@@ -17,7 +18,7 @@ export function foldTransactions(
     return { ...state, locks: [...locks.filter(({ id }) => id !== lock.id), lock] };
   }
   return {
-    ...state,
+    ...withoutStaged(state, ({ id }) => id === operation.id),
     inserts: withEndedInsert(inserts, operation.id, operation.committed),
     locks: locks.filter(({ id }) => id !== operation.id),
   };
@@ -26,7 +27,7 @@ export function foldTransactions(
 /** Forgets the transactions of a table that has been deleted. */
 export function withoutTransactionsOn(state: CatalogState, table: TableId): CatalogState {
   return {
-    ...state,
+    ...withoutStaged(state, (staged) => staged.table === table),
     inserts: withoutInsertsInto(state.inserts, table),
     locks: state.locks.filter((lock) => lock.table !== table),
   };

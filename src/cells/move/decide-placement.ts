@@ -65,7 +65,7 @@ function obstacleTo(phase: Phase, state: CatalogState, account: AccountKey): str
   for (const { id, status } of state.accounts.get(account)?.batchLoads.values() ?? [])
     if (status === 'IN_PROGRESS') return `the batch load task ${id}`;
   if (phase === 'paused') return undefined;
-  const table = [...state.inserts.open, ...state.locks]
+  const table = [...state.inserts.open, ...state.locks, ...state.staged.values()]
     .map((transaction) => state.tables.get(transaction.table))
     .find((each) => each?.account === account);
   return table && `a statement that writes to ${table.database}.${table.name}`;

@@ -2,7 +2,7 @@
  * `tessera inspect objects`: lists the objects of a data directory with size and age, and checks
  * them against the tile index.
  *
- *   live      referenced by a tile, and passed the checks that were run
+ *   live      referenced by a tile or staged by a mutation, and passed the checks that were run
  *   damaged   referenced by a tile, but its size, checksum or footer differs
  *   missing   referenced by a tile, but the file does not exist
  *   orphan    under tiles/ but unreferenced: left by a crash, and set aside at the next start
@@ -16,7 +16,7 @@
  */
 import type { Stats } from 'node:fs';
 import { stat } from 'node:fs/promises';
-import { type CatalogState, storedFiles } from '../../catalog/api.ts';
+import { type CatalogState, stagedObjects, storedFiles } from '../../catalog/api.ts';
 import { isMissing } from '../../host/files/disk.ts';
 import { nodeDisk } from '../../host/files/node-disk.ts';
 import { fileChecksum, isManifestKey } from '../../magnetic/api.ts';
@@ -60,7 +60,8 @@ function lossText(counts: { readonly missing: number; readonly damaged: number }
 type ObjectState = 'live' | 'damaged' | 'missing' | 'orphan' | 'aside' | 'other' | 'unknown';
 
 /** A manifest has no rows. */
-type KnownObject = NamedFile & Partial<Pick<TileObject, 'rows' | 'base'>>;
+type KnownObject = NamedFile &
+  Partial<Pick<TileObject, 'rows' | 'base'>> & { readonly isStaged?: boolean };
 
 interface FoundObject {
   readonly key: string;
@@ -123,7 +124,9 @@ async function knownObjects(directory: StoredDirectory): Promise<KnownObjects | 
 async function objectsOf(directory: StoredDirectory, state: CatalogState): Promise<KnownObjects> {
   const tiles = await directory.allTiles(state, state.tables.keys(), () => {});
   const files = [...storedFiles({ tiles }).objects, ...state.tiles.manifests.values()];
-  return new Map(files.map((file) => [file.key, file]));
+  const staged = [...state.staged.values()].flatMap((each) => stagedObjects(state, each));
+  const all = [...files, ...staged.map((object) => ({ ...object, isStaged: true }))];
+  return new Map(all.map((file) => [file.key, file]));
 }
 
 /** All objects that exist, in the order of their keys, followed by those that are missing. */
@@ -147,7 +150,9 @@ async function* foundObjects(deps: {
       : checked?.crc32;
     yield classify({ key, file, known: known?.get(key), checked, crc32 }, known !== undefined);
   }
-  const unseen = [...(known?.values() ?? [])].filter(({ key }) => !seen.has(key));
+  // A failing mutation sets its objects aside before it discards what it has staged.
+  const needed = [...(known?.values() ?? [])].filter(({ isStaged }) => !isStaged);
+  const unseen = needed.filter(({ key }) => !seen.has(key));
   if (unseen.length === 0) return;
   // A running server may have replaced these objects since the catalog was read.
   const now = stored.inUse ? await knownObjects(stored) : known;

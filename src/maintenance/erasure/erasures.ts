@@ -224,6 +224,8 @@ export class Erasures {
   /** Resolves with false if the process stops first. */
   async #complete(table: TableId, request: number): Promise<boolean> {
     const { catalog, magnetic, metadata, catalogBarrier } = this.#options;
+    // Staged changes may have been computed from the erased rows, and would keep their objects.
+    if (catalog.compatibility.allows('staged-changes')) await catalog.fenceCommits(table);
     if (!(await this.#until(await magnetic.beginErasure(table)))) return false;
     const removeRecords = await metadata.renew();
     await catalogBarrier();

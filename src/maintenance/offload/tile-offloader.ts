@@ -28,6 +28,7 @@ import {
   type CatalogChange,
   type CatalogState,
   expiryGraceNanos,
+  hasStagedChanges,
   isDormant,
   offloadOperation,
   readSetOf,
@@ -188,6 +189,7 @@ export class TileOffloader {
       if (++count % TABLES_PER_STEP === 0) yield;
       // The chunks of a restore name their tiles.
       if (isDormant(this.#options.catalog.state, table)) continue;
+      if (hasStagedChanges(this.#options.catalog.state, table.id)) continue;
       const kept = this.#horizonOf(table);
       const overdue = kept - expiryGraceNanos(table.retention);
       const awaitsRetiling = this.#retiling.awaitedIn(table);

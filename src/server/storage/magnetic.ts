@@ -12,6 +12,7 @@ import {
   type CatalogChange,
   type CatalogMetadata,
   type CatalogState,
+  referencedFiles,
   storedFiles,
   type TileChanges,
 } from '../../catalog/api.ts';
@@ -123,7 +124,7 @@ function referencesOf(
   return {
     async live(tables) {
       await catalog.catchUp();
-      const { objects, manifests } = storedFiles(catalog.state, tables);
+      const { objects, manifests } = referencedFiles(catalog.state, tables);
       const keys = new Set<string>();
       for (const files of [objects, manifests]) for (const { key } of files) keys.add(key);
       return { keys, manifests, arriving: arrivingTables(catalog.state) };
@@ -144,9 +145,14 @@ function referencesOf(
 
 /** Why objects were retired. If their tile still has objects, they were replaced. */
 function reasonOf(
-  { kind, tiles: { touched, isMove } }: Extract<CatalogChange, { readonly tiles: TileChanges }>,
+  {
+    kind,
+    tiles: { touched, isMove, wereStaged },
+  }: Extract<CatalogChange, { readonly tiles: TileChanges }>,
   { tiles }: CatalogState,
 ): SetAsideReason {
   if (kind === 'table-deleted') return 'dropped';
+  // The author may have been taken for dead and still commit them, so their deletion needs a fence.
+  if (wereStaged) return 'orphan';
   return isMove || touched.some((id) => tiles.tile(id)?.objects.length) ? 'replaced' : 'expired';
 }
