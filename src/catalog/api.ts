@@ -97,7 +97,7 @@ export {
   LOOKUP_TIME,
   TableKind,
 } from './kinds/table-kind.ts';
-export { keyTypeOf, type TableTraits } from './kinds/table-traits.ts';
+export type { TableTraits } from './kinds/table-traits.ts';
 export { accountToJson, tableToJson } from './log/account-json.ts';
 export { catalogModel, namedFilesCodec } from './log/catalog-model.ts';
 export {
@@ -209,8 +209,9 @@ export {
   withStaged,
 } from './transactions/staged-changes.ts';
 export type { TableLock } from './transactions/table-locks.ts';
+export { finalBinsWithin, finalUntilMs, followingBins } from './views/changeable-bins.ts';
 export { asOrdinaryTable, movedViewLinks } from './views/copied-views.ts';
-export { kindOfTable } from './views/decide-view.ts';
+export { extensibleQuery, kindOfTable } from './views/decide-view.ts';
 export { isCurrentRefresh } from './views/fold-views.ts';
 export {
   allViewsOf,
@@ -219,7 +220,6 @@ export {
   computedBins,
   downsampledViews,
   feedsViews,
-  finalBins,
   ignoredBins,
   isDownsampled,
   isMaterialized,
@@ -249,6 +249,6 @@ export {
   VIEW_MEASURE_NAME,
   type ViewColumn,
 } from './views/view.ts';
-export { binAt, binCount, binsAround, longestBinMs, type ViewBins } from './views/view-bins.ts';
+export { binAt, binCount, binsAround, type ViewBins } from './views/view-bins.ts';
 export { dependencyError } from './views/view-dependencies.ts';
 export { inspectView, viewStatus } from './views/view-status.ts';

@@ -48,7 +48,7 @@ export async function validateDimensions(
   const required =
     key.kind === 'dimension' && key.enforcement === 'REQUIRED' ? key.name : undefined;
   const measures = groups.map(([measureName, least, most, ...own]) => {
-    if (Number(least) === 0 && !schema.traits?.isAppendOnly)
+    if (Number(least) === 0 && !schema.kind.keepsEqualRows)
       throw invalid('At least one dimension is required for a row.');
     if (Number(most) > LABEL_BYTES_MAX)
       throw invalid(`The dimensions of a row can have at most ${LABEL_BYTES_MAX} bytes.`);

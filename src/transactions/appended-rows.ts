@@ -110,8 +110,8 @@ export class AppendedRows {
 
   /** Returns the measure names that the batch adds to the table, which a rollback has to know. */
   #unrecordedMeasures({ series, records }: RecordBatch, recorded: readonly string[]) {
-    const { measures, traits } = this.table.schema;
-    if (recorded.length >= INSERT_UNDONE_MEASURES_MAX || traits?.isLookup) return [];
+    const { measures, kind } = this.table.schema;
+    if (recorded.length >= INSERT_UNDONE_MEASURES_MAX || kind.fixedMeasureName) return [];
     const names = new Set(series.slice(0, records).map((each) => each!.form.measureName));
     return [...names].filter((name) => !measures.has(name) && !recorded.includes(name));
   }

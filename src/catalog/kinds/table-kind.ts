@@ -89,6 +89,11 @@ export class TableKind {
   /** The kind of a table as Timestream has them. */
   static readonly plain = new TableKind(undefined);
 
+  /** Returns the kind that a statement gives to a new table. */
+  static declaredBy({ traits }: { readonly traits: TableTraits }): TableKind {
+    return TableKind.plain.with(traits);
+  }
+
   static fromJson({ traits }: KindJson = {}): TableKind {
     return traits ? new TableKind(traits) : TableKind.plain;
   }

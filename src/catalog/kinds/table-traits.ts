@@ -28,10 +28,6 @@ export interface TableTraits {
 const KEY_TYPES = ['bigint', 'boolean', 'timestamp'] as const;
 export type KeyType = (typeof KEY_TYPES)[number];
 
-export function keyTypeOf(traits: TableTraits | undefined, id: number): KeyType | undefined {
-  return traits?.keyTypes?.find(([each]) => each === id)?.[1];
-}
-
 /** Validates the traits in a schema that a client has sent. */
 export function hasValidTraits({ traits }: { readonly traits?: unknown }): boolean {
   const { timeName = '', keyTypes = [], futureHours = 0, ...others } = Object(traits);

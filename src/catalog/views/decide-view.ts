@@ -94,6 +94,13 @@ function limitError({ sql, columns, comment = '' }: CreateView): ServiceError | 
   return exceeded && validation(`A view can have at most ${exceeded[1]} ${exceeded[2]}.`);
 }
 
+/** Returns the query of a view to which CREATE OR REPLACE can add columns, if this is one. */
+export function extensibleQuery(table: TableEntry): string | undefined {
+  return isMaterialized(table) && !table.materialization.isDownsampled
+    ? table.view?.sql
+    : undefined;
+}
+
 function replaced(
   state: AccountState,
   existing: TableEntry,

@@ -11,15 +11,17 @@
 
 import type { Nanos } from '../../base/brand.ts';
 import { validation } from '../../base/errors.ts';
-import { intersectionOf, overlaps } from '../../base/numbers/intervals.ts';
+import { overlaps } from '../../base/numbers/intervals.ts';
 import { markersOf } from '../../base/rows/metric-names.ts';
 import { quotedName } from '../../base/text/sql-quotes.ts';
 import { floorMs, msRangeOf } from '../../base/time/ms-ranges.ts';
 import {
   type AccountState,
   binsAround,
+  binsOf,
   downsampledViews,
-  finalBins,
+  finalBinsWithin,
+  finalUntilMs,
   type MaterializedView,
   retentionHorizonMs,
   sealedSpans,
@@ -111,9 +113,9 @@ function ofViews(views: readonly MaterializedView[], planned: Planned): readonly
   if (missed[0] !== undefined) throw unreachable(missed, obstacleIn(missed[0])!);
   const horizonMs = retentionHorizonMs(mutation.table.retention, floorMs(context.nowNanos));
   return following.map((view) => {
-    const { materialization: bins } = view;
     // Bins with expired samples may become final while the statement runs.
-    const untilMs = Math.max(bins.finalBeforeMs, binsAround([-Infinity, horizonMs], bins)[1]);
+    const [, expiredMs] = binsAround([-Infinity, horizonMs], binsOf(view));
+    const untilMs = Math.max(finalUntilMs(view), expiredMs);
     return repeatedOn(nameOf(view), planned, nanosOf(untilMs));
   });
 }
@@ -139,14 +141,12 @@ function hasFinalRows(
           )
       : sealedSpans(state, view.id).map(({ range }) => range);
   const times = msRangeOf(request.fromTime, request.untilTime - 1n);
-  return intersectionOf(finalBins(view.materialization), [times]).some((bins) =>
-    overlaps(rows, bins),
-  );
+  return finalBinsWithin(view, times).some((bins) => overlaps(rows, bins));
 }
 
 function unreachable(views: readonly MaterializedView[], column: string): Error {
   const names = views.map(({ database, name }) => `${database}.${name}`).join(' and ');
-  const finalMs = Math.max(...views.map(({ materialization }) => materialization.finalBeforeMs));
+  const finalMs = Math.max(...views.map(finalUntilMs));
   return validation(
     `Expired samples of this table remain in ${names}, where a statement that uses '${column}' ` +
       `cannot be repeated. Add AND time >= '${formatTimestamp(nanosOf(finalMs))}' to change the ` +

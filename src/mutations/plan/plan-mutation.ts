@@ -20,8 +20,13 @@ import { RowsLocked, type ServiceError, validation } from '../../base/errors.ts'
 import { LOAD_COLUMN_NAME, REPLACED_COLUMN_NAME } from '../../base/rows/hidden-columns.ts';
 import { quotedText } from '../../base/text/sql-quotes.ts';
 import { ALL_TIMES, type RowBounds } from '../../base/types.ts';
-import type { OpenInsert, TableEntry, TypeChange } from '../../catalog/api.ts';
-import { stateWithTable } from '../../catalog/api.ts';
+import {
+  feedsViews,
+  type OpenInsert,
+  stateWithTable,
+  type TableEntry,
+  type TypeChange,
+} from '../../catalog/api.ts';
 import {
   LOAD,
   objectColumn,
@@ -187,7 +192,7 @@ function planDropMeasure(table: TableEntry, name: string, context: PlanContext):
   const discard = { ...stepPlanner(table, context)('DELETE', condition), isPermanent: true };
   const { request } = discard;
   // Materialized views would change if expired rows were discarded.
-  const visible = table.dependents ? request : withinRetention(request, table, context.nowNanos);
+  const visible = feedsViews(table) ? request : withinRetention(request, table, context.nowNanos);
   const steps = [hasNoRows(name, visible), discard];
   return { ...mutationOf(table), kind: 'drop-measure', request, steps, droppedMeasure: name };
 }

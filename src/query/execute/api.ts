@@ -2,7 +2,7 @@
 
 export { ScannedTable } from '../physical/scanned-table.ts';
 export { CHANGE_ACTIONS } from '../resolve/analyse-allowed.ts';
-export { inRange, qualifiedName, timeColumnOf } from '../resolve/view-queries.ts';
+export { inRange, qualifiedName, timeColumnOf } from '../resolve/views/view-queries.ts';
 export { arrowFraming } from '../results/encoding/arrow/arrow-stream.ts';
 export {
   type ColumnInfo,

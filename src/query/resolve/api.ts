@@ -3,4 +3,4 @@
 export { analysed } from './analyse-allowed.ts';
 export type { Reader, Use } from './catalog-lookup.ts';
 export { CatalogLookup } from './catalog-lookup.ts';
-export { isExtensionOf } from './view-queries.ts';
+export { isExtensionOf } from './views/view-queries.ts';

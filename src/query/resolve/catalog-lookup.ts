@@ -24,7 +24,7 @@ import type {
 import type { Expression } from '../parse/api.ts';
 import { promqlLabels } from './metric-tables.ts';
 import { catalogView } from './system-views/catalog-views.ts';
-import { columnRef, declaredColumns, fieldsOf, ViewExpansions } from './view-expansions.ts';
+import { columnRef, declaredColumns, fieldsOf, ViewExpansions } from './views/view-expansions.ts';
 
 /** A permission that a statement requires. */
 export type Use = readonly [action: Action, resource: string];

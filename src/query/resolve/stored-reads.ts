@@ -14,7 +14,7 @@ import { analyse } from '../analyse/api.ts';
 import { parseStatement } from '../parse/api.ts';
 import type { Reader } from './catalog-lookup.ts';
 import { CatalogLookup } from './catalog-lookup.ts';
-import { inRange, qualifiedName, timeColumnOf } from './view-queries.ts';
+import { inRange, qualifiedName, timeColumnOf } from './views/view-queries.ts';
 
 export type StoredRead =
   /** The rows of a materialized view in these bins, in time order, including expired ones. */
@@ -53,6 +53,6 @@ function queryFor(read: StoredRead, table: TableEntry): string {
     const time = quotedName(timeColumnOf(table));
     return `SELECT * ${from} WHERE ${inRange(time, read.bins)} ORDER BY ${time}`;
   }
-  const times = table.schema.traits?.isLookup ? '' : ` AND ${inRange('time', read.times)}`;
+  const times = table.schema.kind.hasTime ? ` AND ${inRange('time', read.times)}` : '';
   return `SELECT count(*) ${from} WHERE ${LOAD_COLUMN_NAME} = ${quotedText(read.transaction)}${times}`;
 }

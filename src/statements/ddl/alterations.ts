@@ -5,8 +5,14 @@
  */
 import { tableResource } from '../../base/caller.ts';
 import { validation } from '../../base/errors.ts';
-import type { Feature, TableEntry } from '../../catalog/api.ts';
-import { type AlterTable, type ChangeVeto, decideAlterTable } from '../../catalog/api.ts';
+import {
+  type AlterTable,
+  type ChangeVeto,
+  decideAlterTable,
+  extensibleQuery,
+  type Feature,
+  type TableEntry,
+} from '../../catalog/api.ts';
 import { scheduledQueriesError } from '../../mutations/api.ts';
 import type { AlteredTable } from '../../query/analyse/api.ts';
 import { CHANGE_ACTIONS } from '../../query/execute/api.ts';
@@ -45,10 +51,9 @@ export async function runAlteration(
 
 /** Notes that a materialized view only gets further columns, which the catalog cannot tell. */
 function asExtension(change: AlterTable['change'], existing: TableEntry | undefined) {
-  const before = existing?.materialization && existing.view?.sql;
+  const before = existing && extensibleQuery(existing);
   if (change.kind !== 'create-view' || !change.materialized || !before) return change;
-  if (change.materialized.isDownsampled || existing.materialization?.isDownsampled) return change;
-  if (!isExtensionOf(change.sql, before)) return change;
+  if (change.materialized.isDownsampled || !isExtensionOf(change.sql, before)) return change;
   return { ...change, materialized: { ...change.materialized, extends: before } };
 }
 

@@ -13,6 +13,7 @@ import {
   type SchemaAdditions,
   type SchemaError,
   type TableDefinition,
+  TableKind,
   TableSchema,
   utf8Length,
 } from '../../catalog/api.ts';
@@ -22,17 +23,16 @@ import type { NewTable, TableColumn } from '../../query/analyse/api.ts';
 const SETTINGS_BYTES = 2048;
 
 /** Returns the definition of an empty table with one tile. Throws ValidationException. */
-export function definitionOf(
-  { columns, comment, traits }: NewTable,
-  nowMs: number,
-): TableDefinition {
+export function definitionOf(table: NewTable, nowMs: number): TableDefinition {
+  const { columns, comment } = table;
   checkComment(comment);
   const additions = checkedAdditions(TableSchema.empty, columns);
-  const timeError = traits.timeName && attributeNameError(traits.timeName, 'store');
+  const tableKind = TableKind.declaredBy(table);
+  const timeError = tableKind.renamedTime && attributeNameError(tableKind.renamedTime, 'store');
   if (timeError) throw validation(timeError);
   const stored = columns.map((each) => (each.kind === 'time' ? { ...each, name: 'time' } : each));
   const schema = {
-    ...TableSchema.empty.extended(additions).withTraits(traits).toJson(),
+    ...TableSchema.empty.extended(additions).withKind(tableKind).toJson(),
     comments: stored.flatMap(({ name, comment: text }) => (text ? [[name, text] as const] : [])),
     declared: stored.map(({ name }) => name),
     unusedScalarTypes: SCALAR_TYPES.filter((scalar) =>

@@ -17,6 +17,7 @@ import {
   type PartitionKeyRequest,
   shownColumns,
   type TableEntry,
+  TableKind,
 } from '../../catalog/api.ts';
 import { type Definition, type NewTable, retentionOf } from '../../query/analyse/api.ts';
 import type { ChangeDeps, StatementRun } from '../sent-statement.ts';
@@ -102,7 +103,7 @@ export class Definitions {
       partitionKey === undefined ? undefined : dimensionNameError(partitionKey, 'store');
     if (keyError !== undefined) throw validation(keyError);
     this.#deps.catalog.compatibility.require('staged-tables');
-    const isKept = newTable.traits.isLookup || newTable.isTimeGuessed;
+    const isKept = !TableKind.declaredBy(newTable).hasTime || newTable.isTimeGuessed;
     const database = isKept ? undefined : this.#account.database(name.database);
     return await this.#account.stageTable({
       ...name,

@@ -48,7 +48,7 @@ export class RowCopy {
       ingest: rows,
       backoff: new Backoff(RETRY_POLICY, { ...deps, signal }),
       hasCapacity: deps.hasCapacity,
-      mayReorder: !table.schema.traits?.isAppendOnly,
+      mayReorder: !table.schema.kind.keepsEqualRows,
       version: 1n,
       settings: { ...settings, origin: settings.load, onConflict: insertion.onConflict },
       onStored: () => {},
@@ -100,9 +100,9 @@ export class RowCopy {
     const isConflict = /record version/.test(reason) && this.#insertion.onConflict === undefined;
     const advice = isConflict ? ` ${CONFLICT_ADVICE}` : '';
     const message = `Row ${row} was rejected: ${reason}${advice}`;
-    const { traits } = this.#rows.table.schema;
+    const { doubtfulTime } = this.#rows.table.schema.kind;
     this.#rejection ??= validation(
-      /\btime/.test(reason) ? withListAdvice(message, traits) : message,
+      /\btime/.test(reason) ? withListAdvice(message, { timeName: doubtfulTime }) : message,
     );
     return this.#rejection;
   }

@@ -12,8 +12,6 @@ import { SLOT_DIMENSION } from '../../base/rows/names.ts';
 import { type LikePattern, likeMatcher } from '../../base/text/like-matcher.ts';
 import {
   type AccountState,
-  DEFAULT_MEASURE_NAME,
-  keyTypeOf,
   listedTables,
   type SchemaColumn,
   shownColumns,
@@ -136,7 +134,7 @@ const DIMENSIONS = arrayOf(
 );
 
 function showMeasures(table: TableEntry, like: LikePattern | undefined): FixedResult {
-  const { measures, measureNames, dimensions, traits } = withFixedMeasure(table.schema);
+  const { measures, measureNames, dimensions, kind } = withFixedMeasure(table.schema);
   // The rows of a materialized view are stored under a measure name that its queries cannot see.
   const names = table.view?.columns.length ? [] : measureNames.filter(likeMatcher(like));
   return {
@@ -149,7 +147,7 @@ function showMeasures(table: TableEntry, like: LikePattern | undefined): FixedRe
       const measure = measures.get(name);
       const seen = (measure?.dimensionIds ?? [])
         .filter((id) => dimensions[id] !== SLOT_DIMENSION)
-        .map((id) => [dimensions[id] ?? '', keyTypeOf(traits, id) ?? 'varchar']);
+        .map((id) => [dimensions[id] ?? '', kind.dimensionType(id)]);
       return [name, measure?.type ?? '', seen];
     }),
   };
@@ -325,11 +323,8 @@ function share(position: bigint): string {
 
 /** The only measure name of a lookup table exists before its first row. */
 function withFixedMeasure(schema: TableEntry['schema']): TableEntry['schema'] {
-  if (!schema.traits?.isLookup) return schema;
-  const measure = {
-    name: DEFAULT_MEASURE_NAME,
-    type: 'multi',
-    dimensions: schema.dimensions,
-  } as const;
+  const name = schema.kind.fixedMeasureName;
+  if (name === undefined) return schema;
+  const measure = { name, type: 'multi', dimensions: schema.dimensions } as const;
   return schema.extended({ measures: [measure], attributes: [] });
 }

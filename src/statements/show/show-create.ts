@@ -10,6 +10,7 @@ import {
 import { quotedName, quotedText } from '../../base/text/sql-quotes.ts';
 import {
   type DatabaseEntry,
+  isMaterialized,
   type ShownColumn,
   shownColumns,
   type TableEntry,
@@ -29,9 +30,9 @@ export function showCreateDatabase({ name, retention }: DatabaseEntry): FixedRes
 
 export function showCreateTable(table: TableEntry, database?: DatabaseEntry): FixedResult {
   const name = [CATALOG, table.database, table.name].map(quotedName).join('.');
-  const properties = [...propertiesOf(table, database), ...traitProperties(table)];
+  const properties = [...propertiesOf(table, database), ...table.schema.kind.properties()];
   if (table.view !== undefined) {
-    const kind = table.materialization ? 'Materialized View' : 'View';
+    const kind = isMaterialized(table) ? 'Materialized View' : 'View';
     const retention = properties.filter((property) => /^\w*retention/.test(property));
     const text = [
       `CREATE ${kind.toUpperCase()} ${name}`,
@@ -50,11 +51,12 @@ export function showCreateTable(table: TableEntry, database?: DatabaseEntry): Fi
 }
 
 function definitionsOf({ schema }: TableEntry): readonly string[] {
-  const { columns, declaredColumns: declared, traits } = schema;
+  const { columns, declaredColumns: declared } = schema;
+  const { hasPrimaryKey, hasTime } = schema.kind;
   if (declared === undefined) return shownColumns(schema).map(definitionOf);
   const commented = columns.filter(({ comment }) => comment);
   const shown = shownColumns(schema, [...new Set([...declared, ...commented])]);
-  if (traits?.hasKey) {
+  if (hasPrimaryKey) {
     const key = shown.filter(({ kind }) => kind === 'time' || kind === 'dimension');
     const names = key.map(({ name }) => quotedName(name)).join(', ');
     return [...shown.map(definitionOf), `PRIMARY KEY (${names})`];
@@ -63,9 +65,9 @@ function definitionsOf({ schema }: TableEntry): readonly string[] {
   return shown.map((column, at) => {
     const { kind, type } = column;
     // After measure_name and time, and in a lookup table, a varchar column is a measure by default.
-    const isLate = traits?.isLookup || (measureNameAt > 0 && at > measureNameAt);
+    const isLate = !hasTime || (measureNameAt > 0 && at > measureNameAt);
     const isDimension = kind === 'dimension' && (isLate || type !== 'varchar');
-    const isText = kind === 'multi' && type === 'varchar' && !traits?.isLookup;
+    const isText = kind === 'multi' && type === 'varchar' && hasTime;
     const role = isText || isDimension ? ` WITH (dimension = ${isDimension})` : '';
     return definitionOf(column) + role;
   });
@@ -86,15 +88,14 @@ function propertiesOf(table: TableEntry, database: DatabaseEntry | undefined): r
   const hasTextMeasure = schema.columns.some(
     ({ kind, type }) => kind === 'multi' && type === 'varchar',
   );
-  const { isLookup, hasKey } = schema.traits ?? {};
-  const inherits = database?.retention !== undefined && !isLookup && !table.view;
+  const { hasTime, addsTextAsMeasure } = schema.kind;
+  const inherits = database?.retention !== undefined && hasTime && !table.view;
   const isDimensionKey = key.kind === 'dimension';
   return [
     // Otherwise the order of the columns shows which are dimensions.
     hasTextMeasure &&
       schema.dimensions.length === 0 &&
-      !isLookup &&
-      !hasKey &&
+      !addsTextAsMeasure &&
       'dimensions = ARRAY[]',
     memoryHours !== MEMORY_RETENTION_HOURS_DEFAULT && `memory_retention = '${memoryHours}h'`,
     totalHours !== undefined
@@ -105,19 +106,6 @@ function propertiesOf(table: TableEntry, database: DatabaseEntry | undefined): r
     isDimensionKey && `partition_key = ${quotedText(key.name)}`,
     isDimensionKey && key.enforcement === 'OPTIONAL' && 'partition_key_required = false',
   ].filter((property) => property !== false);
-}
-
-function traitProperties({ schema }: TableEntry): readonly string[] {
-  const { isLookup, isAppendOnly, timeName, futureHours: hours } = schema.traits ?? {};
-  const { seriesPerMetric, seriesPerJob } = schema.traits ?? {};
-  return [
-    isLookup && 'lookup = true',
-    timeName && `time_column = ${quotedText(timeName)}`,
-    isAppendOnly && 'append_only = true',
-    hours && `future_window = '${hours % 24 === 0 ? `${hours / 24}d` : `${hours}h`}'`,
-    seriesPerMetric && `series_per_metric = ${seriesPerMetric}`,
-    seriesPerJob && `series_per_job = ${seriesPerJob}`,
-  ].filter((property) => typeof property === 'string');
 }
 
 function listOf(items: readonly string[]): string {

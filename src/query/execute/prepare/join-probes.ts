@@ -74,7 +74,7 @@ export function* readJoinKeys(
 
 function probesOf({ plan, query, lookup, fastPaths, metrics }: PlannedQuery, runner: ProbeRunner) {
   if (metrics !== undefined || !fastPaths.allows('join_pruning')) return [];
-  const isSmall = ({ table }: ScanPlan) => lookup.entry(table)?.schema.traits?.isLookup;
+  const isSmall = ({ table }: ScanPlan) => lookup.entry(table)?.schema.kind.hasTime === false;
   const small = plan.scans.filter(isSmall);
   if (small.length === 0 || small.length === plan.scans.length) return [];
   const rowsIn = (scan: ScanPlan): number => {

@@ -4,10 +4,10 @@
  * A plain view reads its tables with the caller's permissions. A materialized view needs none for
  * its source, of which it also sees the rows that have expired but are still stored.
  */
-import { assertDefined } from '../../base/assert.ts';
-import { validation } from '../../base/errors.ts';
-import { VIEW_DEPTH_MAX, VIEW_REFERENCES_MAX } from '../../base/limits/views.ts';
-import { ARRIVAL_COLUMN_NAME } from '../../base/rows/hidden-columns.ts';
+import { assertDefined } from '../../../base/assert.ts';
+import { validation } from '../../../base/errors.ts';
+import { VIEW_DEPTH_MAX, VIEW_REFERENCES_MAX } from '../../../base/limits/views.ts';
+import { ARRIVAL_COLUMN_NAME } from '../../../base/rows/hidden-columns.ts';
 import {
   type AccountState,
   type CatalogState,
@@ -20,9 +20,9 @@ import {
   type ShownColumn,
   shownColumns,
   type TableEntry,
-} from '../../catalog/api.ts';
-import type { TableField } from '../analyse/api.ts';
-import type { ColumnRef, ExpandedView, SchemaLookup } from '../analyse/schema-lookup.ts';
+} from '../../../catalog/api.ts';
+import type { TableField } from '../../analyse/api.ts';
+import type { ColumnRef, ExpandedView, SchemaLookup } from '../../analyse/schema-lookup.ts';
 import { materializedViewQuery, plainViewQuery, withZones } from './view-queries.ts';
 
 const ARRIVAL_FIELD: ColumnRef = {

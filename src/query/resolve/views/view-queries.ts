@@ -7,18 +7,18 @@
  *
  * The catalog decides which bins are live (catalog/views/planned-view.ts).
  */
-import { assert, assertDefined } from '../../base/assert.ts';
-import { withoutAll } from '../../base/numbers/intervals.ts';
-import { quotedName, quotedText } from '../../base/text/sql-quotes.ts';
-import type { MsRange } from '../../base/time/ms-ranges.ts';
+import { assert, assertDefined } from '../../../base/assert.ts';
+import { withoutAll } from '../../../base/numbers/intervals.ts';
+import { quotedName, quotedText } from '../../../base/text/sql-quotes.ts';
+import type { MsRange } from '../../../base/time/ms-ranges.ts';
 import {
   type MaterializedView,
   NON_FINITE_COLUMN,
   type PlannedView,
   type TableEntry,
   type ViewColumn,
-} from '../../catalog/api.ts';
-import { CATALOG, withInstantBins } from '../analyse/api.ts';
+} from '../../../catalog/api.ts';
+import { CATALOG, withInstantBins } from '../../analyse/api.ts';
 import {
   type Expression,
   parseExpression,
@@ -26,7 +26,7 @@ import {
   type Query,
   type QueryBody,
   type Select,
-} from '../parse/api.ts';
+} from '../../parse/api.ts';
 
 /** The view keeps the columns that it had when it was created, even if its query has a `*`. */
 export function plainViewQuery({ view }: TableEntry): Query {
