@@ -4,10 +4,11 @@
  *   npm run bench -- small-requests [--rounds 5] [--requests 4000] [--json FILE]
  *                                   [--against PATH/bin/tessera.cjs]
  *
- * Three request types are sent over eight connections:
+ * Four request types are sent over eight connections:
  *
  *   query      the per-minute maximum for one host over an hour, with different literals each time
  *   write      WriteRecords with one new record of ten measures
+ *   insert     INSERT of one row, with a ClientToken as the SDKs send it
  *   describe   DescribeDatabase, which is little more than HTTP, signature verification and JSON
  *
  * Each is sent to a server without request threads, to one that has at least one, and to a bare
@@ -17,6 +18,7 @@
  * For the serial share, idle connections keep the main thread from getting any of the eight, so it
  * does only what no other thread can. The projection assumes that all other work scales perfectly.
  */
+import { randomUUID } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -145,6 +147,9 @@ async function start(
   for (const TableName of ['cpu', 'fleet']) {
     await server.call('CreateTable', { DatabaseName: 'bench', TableName });
   }
+  await server.call('Query', {
+    QueryString: 'CREATE TABLE bench.inserted (time timestamp, host varchar, value double)',
+  });
   await sendAll(server.port, [...writesOf(server, 'cpu', SCOPE, RECORDS_PER_REQUEST)], 1);
   return server;
 }
@@ -164,9 +169,19 @@ function variantsOf(name: string, server: BenchServer): Variant[] {
   );
   const writes = writesOf(server, 'fleet', FLEET, 1);
   const describe = sign(target, 'DescribeDatabase', { DatabaseName: 'bench' });
+  const startMs = Date.now();
+  let inserted = 0;
+  const insert = () => {
+    inserted += 1;
+    const row = `from_milliseconds(${startMs + inserted}), 'host_${inserted % 100}', 1.5`;
+    const QueryString = `INSERT INTO bench.inserted VALUES (${row})`;
+    return sign(target, 'Query', { QueryString, ClientToken: randomUUID() });
+  };
   const types = {
     query: () => queries,
     write: () => Array.from({ length: REQUESTS }, () => writes.next().value as PreparedRequest),
+    // Each waits for three syncs, so fewer take as long.
+    insert: () => Array.from({ length: REQUESTS / 8 }, insert),
     describe: () => Array.from({ length: REQUESTS }, () => describe),
   };
   return Object.entries(types).map(([type, requests]) => {

@@ -15,18 +15,26 @@
  * impossible, the mutation waits for that transaction and begins again.
  */
 
+import type { TableId } from '../base/brand.ts';
 import { RowsLocked, type ServiceError, validation } from '../base/errors.ts';
 import { CHANGE_TRIES_MAX } from '../base/limits/write.ts';
 import { quotedName } from '../base/text/sql-quotes.ts';
-import type { CatalogState, TransactionEnded } from '../catalog/api.ts';
-import { batchOf, untilInsertsEnd } from '../catalog/api.ts';
+import type { CatalogState, MutationCommitted, TransactionEnded } from '../catalog/api.ts';
+import {
+  batchOf,
+  fitsRecord,
+  stagingOperations,
+  untilInsertsEnd,
+  withStaged,
+} from '../catalog/api.ts';
 import type { ReachCrashPoint } from '../maintenance/api.ts';
 import { inlineManifest } from '../maintenance/api.ts';
 import type { Decision, Mutation, TableMutationOptions } from '../mutations/api.ts';
 import { busyError, keptWritingError, TableMutation } from '../mutations/api.ts';
+import { RunFailure } from '../operators/api.ts';
 import type { QueryEngine } from '../query/execute/api.ts';
 import type { Committed, RetryKey, TransactionLogDeps } from './transaction-log.ts';
-import { committedWith, type TransactionLog } from './transaction-log.ts';
+import { committedWith, partId, type TransactionLog } from './transaction-log.ts';
 
 export interface CommitDeps extends TableMutationOptions, TransactionLogDeps {
   readonly engine: Pick<QueryEngine, 'sqlOverFiles'>;
@@ -98,7 +106,7 @@ interface Attempt {
   readonly result: Committed;
   /** One for each table, unless another attempt of the transaction has committed. */
   readonly decisions: readonly Decision[];
-  readonly batch?: ReturnType<Parameters<CommitDeps['catalog']['commit']>[0]> | undefined;
+  readonly batch?: Parameters<typeof fitsRecord>[0] | undefined;
   /** What has to happen before the next attempt. */
   readonly prepare?: () => Promise<void>;
 }
@@ -108,6 +116,8 @@ class ChangeCommit {
   readonly #context: Context;
   readonly #deps: CommitDeps;
   readonly #tables: readonly TableMutation[];
+  /** The time of deletion. It is fixed by the first staging, because staged rows have it. */
+  #stagedAtMs: number | undefined;
   /** Whether a commit is in doubt. This stays true only if the server stops during the commit. */
   #isCommitting = false;
 
@@ -136,6 +146,7 @@ class ChangeCommit {
       return done.result;
     } finally {
       if (!this.#isCommitting) {
+        await this.#endStaging();
         for (const [at, table] of this.#tables.entries()) table.end(done?.decisions[at]);
       }
     }
@@ -190,7 +201,7 @@ class ChangeCommit {
     const earlier = committedWith(state, retry);
     if (earlier !== undefined) return { result: earlier, decisions: [] };
     this.#checkReverted(state);
-    const stamp = { mutationId: id, atMs: this.#deps.clock.nowMs() };
+    const stamp = { mutationId: id, atMs: this.#stagedAtMs ?? this.#deps.clock.nowMs() };
     const decisions = this.#tables.map((table) => table.decide(state, stamp));
     if (!decisions.every((each) => each !== undefined)) return undefined;
     if (!isFollowUp && decisions.every(({ isEmpty }) => isEmpty)) this.#tables[0]!.checkErased();
@@ -201,19 +212,60 @@ class ChangeCommit {
     // The first table has the key, even if it has no changes: a retry must not find later rows.
     const key = alongside === undefined ? retry?.key : undefined;
     const commits = decisions.flatMap(({ commit, isEmpty }, at) => {
-      if (at === 0 && key !== undefined) return { ...commit, key };
-      return isEmpty ? [] : commit;
+      if (at === 0 && key !== undefined) return this.#lessStaged({ ...commit, key }, state);
+      return isEmpty ? [] : this.#lessStaged(commit, state);
     });
     const batch = batchOf([...(alongside ? [alongside(state, rows)] : []), ...commits]);
-    if (batch === undefined || JSON.stringify(batch).length < 900_000) return { ...found, batch };
-    throw tooLargeForOlderMembers();
+    if (batch === undefined || fitsRecord(batch)) return { ...found, batch };
+    return { ...found, prepare: () => this.#stage(decisions, stamp.atMs) };
+  }
+
+  #lessStaged(commit: MutationCommitted, { staged }: CatalogState): MutationCommitted {
+    const entry = commit.read && staged.get(partId(this.#context.id, commit.read.table));
+    return entry === undefined ? commit : withStaged(commit, entry);
+  }
+
+  async #stage(decisions: readonly Decision[], atMs: number): Promise<void> {
+    const { catalog, reached } = this.#deps;
+    if (!catalog.compatibility.allows('staged-changes')) throw tooLargeForOlderMembers();
+    this.#stagedAtMs = atMs;
+    for (const { commit } of decisions) {
+      if (commit.read === undefined) continue;
+      const header = this.#headerOf(commit.read.table);
+      for (const operation of stagingOperations(
+        commit,
+        header,
+        catalog.state.staged.get(header.id),
+      )) {
+        if (this.#context.signal.aborted) throw new RunFailure('cancelled', 'cancelled');
+        await catalog.commit(() => operation);
+        reached('change: staged');
+      }
+    }
   }
 
   /** Makes offloaded tiles resident. They stay so while their table has staged changes. */
   async #inline(decisions: readonly Decision[]): Promise<void> {
-    for (const { offloaded = [] } of decisions) {
+    const { catalog } = this.#deps;
+    for (const { commit, offloaded = [] } of decisions) {
+      if (offloaded.length > 1 && commit.read && catalog.compatibility.allows('staged-changes')) {
+        const header = this.#headerOf(commit.read.table);
+        await catalog.commit(() => ({ kind: 'changes-staged', ...header, tiles: [] }));
+      }
       for (const manifest of offloaded) await inlineManifest(this.#deps, manifest);
     }
+  }
+
+  #headerOf(table: TableId) {
+    const { member, clock } = this.#deps;
+    return { id: partId(this.#context.id, table), table, member, atMs: clock.nowMs() };
+  }
+
+  /** Ends the staged changes that no commit has applied. If that fails, recovery does it. */
+  async #endStaging(): Promise<void> {
+    const { id, log } = this.#context;
+    for (const entry of [...this.#deps.catalog.state.staged.values()])
+      if (entry.id === partId(id, entry.table)) await log.end(entry.id).catch(() => {});
   }
 
   /** Throws ValidationException if no table has the rows of the mutation that is to be undone. */

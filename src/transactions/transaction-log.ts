@@ -186,8 +186,8 @@ export class TransactionLog {
 export type OpenEntry = Pick<OpenInsert, 'id' | 'table' | 'member'>;
 
 /** Lists what unfinished transactions hold. Those that are quick to end come first. */
-export function openEntries({ locks, inserts }: CatalogState): readonly OpenEntry[] {
-  return [...locks, ...inserts.open];
+export function openEntries({ locks, staged, inserts }: CatalogState): readonly OpenEntry[] {
+  return [...locks, ...staged.values(), ...inserts.open];
 }
 
 /** Returns the attempts with this key that have appended rows and have not ended. */

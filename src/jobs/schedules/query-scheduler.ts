@@ -24,7 +24,7 @@ import type { ScheduledQueryEntry } from '../../catalog/api.ts';
 import type { Logger } from '../../host/logger.ts';
 import type { Registry } from '../../host/metrics/metrics.ts';
 import type { Timers } from '../../host/timers.ts';
-import { StaleViews, type StaleViewsOptions } from '../../views/stale-views.ts';
+import { StaleViews, type StaleViewsOptions } from '../../views/api.ts';
 import { JobRunner } from '../job-runner.ts';
 import {
   type ScheduledRunCounter,

@@ -1,6 +1,6 @@
 /**
  * Writes rows as new objects. A seal or a compaction commits them in place of their sources. A
- * mutation gets them uncommitted, because row-changes.ts commits its whole statement at once.
+ * mutation gets them uncommitted, because its transaction commits the whole statement at once.
  */
 
 import { assertDefined } from '../../base/assert.ts';
