@@ -19,7 +19,7 @@ import type { TableId } from '../base/brand.ts';
 import { RowsLocked, type ServiceError, validation } from '../base/errors.ts';
 import { CHANGE_TRIES_MAX } from '../base/limits/write.ts';
 import { quotedName } from '../base/text/sql-quotes.ts';
-import type { CatalogState, MutationCommitted, TransactionEnded } from '../catalog/api.ts';
+import type { CatalogState, Commit, MutationCommitted, TransactionEnded } from '../catalog/api.ts';
 import {
   batchOf,
   fitsRecord,
@@ -106,7 +106,7 @@ interface Attempt {
   readonly result: Committed;
   /** One for each table, unless another attempt of the transaction has committed. */
   readonly decisions: readonly Decision[];
-  readonly batch?: Parameters<typeof fitsRecord>[0] | undefined;
+  readonly batch?: Commit | undefined;
   /** What has to happen before the next attempt. */
   readonly prepare?: () => Promise<void>;
 }
