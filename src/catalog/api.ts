@@ -111,7 +111,7 @@ export {
 export { type CatalogMetadata, operationsOfEntry } from './log/operation-log.ts';
 export { fitsRecord } from './log/record-codec.ts';
 export { missingTable } from './missing.ts';
-export type { TransactionEnded } from './operations.ts';
+export type { ChangesStaged, TransactionEnded } from './operations.ts';
 export {
   batchOf,
   type Commit,

@@ -19,7 +19,13 @@ import type { TableId } from '../base/brand.ts';
 import { RowsLocked, type ServiceError, validation } from '../base/errors.ts';
 import { CHANGE_TRIES_MAX } from '../base/limits/write.ts';
 import { quotedName } from '../base/text/sql-quotes.ts';
-import type { CatalogState, Commit, MutationCommitted, TransactionEnded } from '../catalog/api.ts';
+import type {
+  CatalogState,
+  ChangesStaged,
+  Commit,
+  MutationCommitted,
+  TransactionEnded,
+} from '../catalog/api.ts';
 import {
   batchOf,
   fitsRecord,
@@ -34,7 +40,7 @@ import { busyError, keptWritingError, TableMutation } from '../mutations/api.ts'
 import { RunFailure } from '../operators/api.ts';
 import type { QueryEngine } from '../query/execute/api.ts';
 import type { Committed, RetryKey, TransactionLogDeps } from './transaction-log.ts';
-import { committedWith, partId, type TransactionLog } from './transaction-log.ts';
+import { committedWith, interrupted, partId, type TransactionLog } from './transaction-log.ts';
 
 export interface CommitDeps extends TableMutationOptions, TransactionLogDeps {
   readonly engine: Pick<QueryEngine, 'sqlOverFiles'>;
@@ -118,6 +124,8 @@ class ChangeCommit {
   readonly #tables: readonly TableMutation[];
   /** The time of deletion. It is fixed by the first staging, because staged rows have it. */
   #stagedAtMs: number | undefined;
+  /** The ids of the entries in which it has staged changes. */
+  readonly #entries = new Set<string>();
   /** Whether a commit is in doubt. This stays true only if the server stops during the commit. */
   #isCommitting = false;
 
@@ -200,6 +208,7 @@ class ChangeCommit {
     const { id, retry, alongside, isFollowUp } = this.#context;
     const earlier = committedWith(state, retry);
     if (earlier !== undefined) return { result: earlier, decisions: [] };
+    this.#checkEntries(state);
     this.#checkReverted(state);
     const stamp = { mutationId: id, atMs: this.#stagedAtMs ?? this.#deps.clock.nowMs() };
     const decisions = this.#tables.map((table) => table.decide(state, stamp));
@@ -238,7 +247,7 @@ class ChangeCommit {
         catalog.state.staged.get(header.id),
       )) {
         if (this.#context.signal.aborted) throw new RunFailure('cancelled', 'cancelled');
-        await catalog.commit(() => operation);
+        await this.#record(operation);
         reached('change: staged');
       }
     }
@@ -250,10 +259,26 @@ class ChangeCommit {
     for (const { commit, offloaded = [] } of decisions) {
       if (offloaded.length > 1 && commit.read && catalog.compatibility.allows('staged-changes')) {
         const header = this.#headerOf(commit.read.table);
-        await catalog.commit(() => ({ kind: 'changes-staged', ...header, tiles: [] }));
+        await this.#record({ kind: 'changes-staged', ...header, tiles: [] });
       }
       for (const manifest of offloaded) await inlineManifest(this.#deps, manifest);
     }
+  }
+
+  async #record(operation: ChangesStaged): Promise<void> {
+    const isRecorded = await this.#deps.catalog.commit((state) => {
+      this.#checkEntries(state);
+      return operation;
+    });
+    if (isRecorded) this.#entries.add(operation.id);
+  }
+
+  /**
+   * Another member that has lost contact with this one may end its entries. That retires the staged
+   * objects, which therefore must never be committed.
+   */
+  #checkEntries({ staged }: CatalogState): void {
+    for (const id of this.#entries) if (!staged.has(id)) throw interrupted();
   }
 
   #headerOf(table: TableId) {

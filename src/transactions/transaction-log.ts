@@ -9,7 +9,7 @@ import type { TableId } from '../base/brand.ts';
 import { ServiceError } from '../base/errors.ts';
 import { INSERT_UNDONE_MEASURES_MAX } from '../base/limits/batch-load.ts';
 import type { Catalog, CatalogState, OpenInsert, TransactionEnded } from '../catalog/api.ts';
-import { insertsInto, lastUpsertOf, openInsert, readSetOf } from '../catalog/api.ts';
+import { feedsViews, insertsInto, lastUpsertOf, openInsert, readSetOf } from '../catalog/api.ts';
 import type { Clock } from '../host/clock.ts';
 
 export interface TransactionLogDeps {
@@ -137,7 +137,7 @@ export class TransactionLog {
     const committed = key !== undefined && { committed: { id, key, rows, atMs } };
     const ended = { kind: 'transaction-ended', id, atMs, ...committed } as const;
     // A materialized view may have been refreshed since these rows were sealed, without them.
-    if (!(sealed?.length && state.tables.get(table)?.dependents)) return ended;
+    if (!(sealed?.length && feedsViews(state.tables.get(table)))) return ended;
     return { ...ended, changed: sealed, read: readSetOf(state, { table, tiles: [] }) };
   }
 

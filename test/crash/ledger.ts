@@ -23,6 +23,7 @@ interface Row {
 export class Ledger {
   readonly table: string;
   readonly #rows = new Map<string, Row>();
+  readonly #expected = new Map<string, string>();
   #serial = 0;
 
   constructor(table: string) {
@@ -61,6 +62,20 @@ export class Ledger {
     for (const row of rows) row.possible = [...row.possible, undefined];
     await clocked.rows(`DELETE FROM labs.${this.table} WHERE host = '${host}'`);
     for (const row of rows) row.possible = [undefined];
+  }
+
+  /** Replaces the value of every row by an upsert that fails, so that none may change. */
+  async failUpsert(clocked: ClockedServer): Promise<void> {
+    const table = `labs.${this.table}`;
+    const columns = 'host, measure_name, time';
+    await clocked.rows(`INSERT INTO ${table} (${columns}, measure_value::bigint)
+      SELECT ${columns}, -1 FROM ${table} WHERE time < ago(2h)
+      UNION ALL SELECT 'z', min(measure_name), now() + 1d, -1 FROM ${table} ON CONFLICT DO UPDATE`);
+  }
+
+  /** From now on, the query must have this single value. */
+  expect(sql: string, value: string): void {
+    this.#expected.set(sql, value);
   }
 
   /** Sends several requests concurrently. Once all have settled, rejects with the first error. */
@@ -111,6 +126,10 @@ export class Ledger {
       else if (timeMs >= keptMs) this.#rows.get(key)!.possible = [value];
     }
     for (const key of found.keys()) faults.push(`${key} was never written`);
+    for (const [query, wanted] of this.#expected) {
+      const value = String(await clocked.rows(query));
+      if (value !== wanted) faults.push(`${query} is ${value}, not ${wanted}`);
+    }
     return faults;
   }
 }

@@ -6,6 +6,11 @@
 import { assertDefined } from '../../src/base/assert.ts';
 import type { CrashPoint } from '../../src/maintenance/api.ts';
 import type { ClockedServer } from '../support/servers/clocked-server.ts';
+import {
+  LARGE_ENTRY_COLUMNS,
+  largeEntryRows,
+  OBJECTS_TO_STAGE,
+} from '../support/workloads/large-entries.ts';
 import type { Ledger } from './ledger.ts';
 
 export interface Scenario {
@@ -71,6 +76,29 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
       await ledger.delete(clocked, 'h1');
     },
   },
+  'change: staged': {
+    magneticDays: 30,
+    writers: 0,
+    async lead(clocked, ledger) {
+      await ledger.write(clocked, { rows: 30, backMinutes: 50 });
+      // Long dimension values would not suit the ledger's table.
+      const [table, rows] = [`labs.${ledger.table}_wide`, 50 * OBJECTS_TO_STAGE];
+      const startMs = (await clocked.now()) - 2 * rows * 1000;
+      await clocked.rows(`CREATE TABLE ${table} ${LARGE_ENTRY_COLUMNS}`);
+      await clocked.rows(`INSERT INTO ${table} ${largeEntryRows(startMs, 1, rows)}`);
+      ledger.expect(`SELECT count(*) FROM ${table}`, `${rows}`);
+      await clocked.rows(`DELETE FROM ${table} WHERE v % 2 = 0`);
+    },
+  },
+  rollback: {
+    magneticDays: 30,
+    writers: 2,
+    async lead(clocked, ledger) {
+      await ledger.write(clocked, { rows: 60, backMinutes: 50 });
+      await clocked.advance('3h');
+      await ledger.failUpsert(clocked);
+    },
+  },
   retile: {
     magneticDays: 30,
     writers: 0,
@@ -94,5 +122,5 @@ async function writeNeighbours(clocked: ClockedServer, ledger: Ledger): Promise<
 
 export function scenarioOf(point: CrashPoint): Scenario {
   const [prefix] = point.split(':') as [string];
-  return assertDefined(SCENARIOS[prefix], `a scenario that leads to ${prefix}`);
+  return assertDefined(SCENARIOS[point] ?? SCENARIOS[prefix], `a scenario that leads to ${prefix}`);
 }

@@ -225,6 +225,8 @@ export class Database {
   readonly #uncached: MagneticStore;
   readonly #ranged: Store['ranged'];
   readonly #maintenance: TileScheduler;
+  /** With these, a test can build the transactions of a restarted server. */
+  transactionDeps!: Parameters<typeof newTransactions>[0];
   readonly #changes = new Map<object, ChangeDeps>();
   readonly #overlaps: Overlaps;
   readonly #metrics = queryMetrics(createRegistry());
@@ -645,12 +647,13 @@ export class Database {
       ...(isRemote && { shared: this.#cluster! }),
     });
     const { ingest } = this.world;
-    const transactions = newTransactions({
+    this.transactionDeps = {
       ...stores,
       engine: queryEngine,
       ingest,
       scheduler: this.#maintenance,
-    });
+    };
+    const transactions = newTransactions(this.transactionDeps);
     const settings = { region: 'us-east-1', keepsDeleted: true, hasCapacity: () => true };
     const changes = { ...stores, ...settings, engine: queryEngine, transactions };
     const service = createQueryService({ engine: queryEngine, changes });
