@@ -62,7 +62,7 @@ export function changedAccount(state: AccountState, operation: AccountOperation)
       return withTable(withoutTableName(state, table), table);
     }
     case 'table-published': {
-      const { droppedMs, isRestoring, ...table } = tableOf(state, operation.id);
+      const { droppedMs, isStaged, ...table } = tableOf(state, operation.id);
       return withTableName(withTable(state, table), table.id);
     }
     case 'tags-changed':
@@ -168,7 +168,7 @@ function stageTable(state: AccountState, operation: TableStaged): AccountState {
     schema: TableSchema.fromJson(definition.schema),
     expired: definition.isNew && [],
     droppedMs: expiresMs,
-    isRestoring: true,
+    isStaged: true,
   };
   const tiles = state.tiles.withTree(id, emptyTree(cuts, { table: id, first: tile }));
   const next = { ...created.next, tile: (tile + tiles.within(id).length) as TileId };

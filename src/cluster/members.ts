@@ -45,7 +45,7 @@ export interface Member {
   readonly partsFormat?: number | undefined;
   /** Its BATCH_FORMAT (forwarded-batch.ts); undefined up to version 0.4.0. */
   readonly batchFormat?: number | undefined;
-  /** The RECORDS_FORMAT that it supports (catalog/log/records.ts). */
+  /** The RECORDS_FORMAT that it supports (catalog/log/compatibility.ts). */
   readonly recordsFormat: number;
 }
 
@@ -149,12 +149,6 @@ export class Members {
   /** Whether this member has listened long enough to have heard from every live member. */
   get hasHeardAll(): boolean {
     return this.#options.clock.elapsedMs() - this.#startMs >= MEMBER_SILENCE_MS;
-  }
-
-  /** Returns the names of the members whose RECORDS_FORMAT is lower than this one. */
-  olderThan(format: number): readonly string[] {
-    const older = this.present.filter(({ recordsFormat }) => recordsFormat < format);
-    return older.map(({ name }) => name);
   }
 
   /**

@@ -21,7 +21,12 @@ import { assertDefined } from '../../src/base/assert.ts';
 import type { LogIndex } from '../../src/base/brand.ts';
 import { runSteps } from '../../src/base/concurrency/steps.ts';
 import { BACKUP_INTERVAL_MS, BACKUP_STOP_RETRY_MS } from '../../src/base/limits/backup.ts';
-import { offloadOperation, readSetOf, storedObjects } from '../../src/catalog/api.ts';
+import {
+  offloadOperation,
+  readSetOf,
+  stagedObjects,
+  storedObjects,
+} from '../../src/catalog/api.ts';
 import { type Clock, systemClock } from '../../src/host/clock.ts';
 import type { BackupLocation } from '../../src/host/config/backup-config.ts';
 import { readConfig } from '../../src/host/config/config.ts';
@@ -58,6 +63,9 @@ const STOP_ATTEMPTS = 3;
 
 /** Marks the keys of objects that re-tiling has written. */
 export const RETILED = 'retiled';
+
+/** The id of the staged changes, which also marks the keys of their objects. */
+const STAGED = 'staged';
 
 function seriesFactsOf(key: string): SeriesFacts {
   return { count: 1, slot: SETTLED, sample: [], ranges: [[0, key, key]] };
@@ -335,6 +343,48 @@ export class ModelServer {
     this.#record({});
   }
 
+  /** The number of objects that a mutation has staged. */
+  get stagedCount(): number {
+    const { state } = this.#running.catalog;
+    const staged = state.staged.get(STAGED);
+    return staged === undefined ? 0 : stagedObjects(state, staged).length;
+  }
+
+  /** Stages one more object for the newest tile, in one more record. */
+  async stage(): Promise<void> {
+    const { catalog } = this.#running;
+    const { id: tile, table } = this.#tile;
+    this.#world.elapsedMs += 1;
+    const added = [tileObjectToJson(await this.#putObject(STAGED))];
+    const offset = catalog.state.staged.get(STAGED)?.tiles.get(tile)?.added.length;
+    const tiles = [{ tile, removed: [], added, ...(offset && { offset }) }];
+    const header = { id: STAGED, table, member: 'test', atMs: this.#world.nowMs };
+    expect(await catalog.commit(() => ({ kind: 'changes-staged', ...header, tiles }))).toBe(true);
+    this.#record({});
+  }
+
+  /** Does nothing if nothing is staged. */
+  async commitStaged(): Promise<void> {
+    this.#world.elapsedMs += 1;
+    const commit = { rows: 1, atMs: this.#world.nowMs, tiles: [], staged: STAGED };
+    if (await this.#running.catalog.commit(() => ({ kind: 'mutation-committed', ...commit })))
+      this.#record({});
+  }
+
+  /** Resolves with the keys of the objects that are garbage now. */
+  async discardStaged(): Promise<readonly string[]> {
+    const { catalog } = this.#running;
+    const staged = catalog.state.staged.get(STAGED);
+    if (staged === undefined) return [];
+    const keys = stagedObjects(catalog.state, staged).map(({ key }) => key);
+    await catalog.commit(() => ({
+      kind: 'transaction-ended',
+      id: STAGED,
+      atMs: this.#world.nowMs,
+    }));
+    return keys;
+  }
+
   /** Permanently deletes all rows of the log, and an object of the newest tile. */
   async erase(key: string): Promise<void> {
     const { catalog, rows } = this.#running;
@@ -389,6 +439,7 @@ export class ModelServer {
 
   /** Starts a new tile, and moves the older ones into a manifest, with or without earlier ones. */
   async offload(): Promise<void> {
+    await this.discardStaged();
     const { catalog, storage } = this.#running;
     const { id: tile, table, rectangle: newest, active } = this.#tile;
     this.#world.elapsedMs += 1;

@@ -91,6 +91,30 @@ test('threads send messages only through post(), which knows what can be transfe
   expect(linesMatching(others, /\bpostMessage\(/)).toEqual([]);
 });
 
+describe('only catalog/log knows', () => {
+  const others = sources.filter(({ path }) => /^src\/(?!catalog\/log\/)/.test(path));
+  const except = (allowed: RegExp) => others.filter(({ path }) => !allowed.test(path));
+
+  test('the stored form of operations', () => {
+    const stored = /'(rows-changed|of-account|table-restore-started|table-restored)'/;
+    expect(linesMatching(others, stored)).toEqual([]);
+    expect(linesMatching(others, /\b(isPause|isRestoring|insertStep|CatalogRecord)\b/)).toEqual([]);
+    const imports = /\/log\/(records|record-codec|transactions-json)\.ts'/;
+    expect(linesMatching(except(/^src\/catalog\/api\.ts$/), imports)).toEqual([]);
+  });
+
+  test('what each release supports, so that others ask catalog.compatibility', () => {
+    // These files advertise the opaque format of this process, and mark the metadata with it.
+    const advertising =
+      /^src\/(cluster\/members|server\/storage\/(compatibility|rows|stores)|catalog\/(api|catalog-state))\.ts$/;
+    const formats = /\b(RECORDS_FORMAT|recordsFormat|markedFormat|formatOfRelease)\b/;
+    expect(linesMatching(except(advertising), formats)).toEqual([]);
+    const numbered = /\b(recordsFormat|markedFormat) [<>=!]=* \d|\bTRANSACTION_FORMAT\b/;
+    expect(linesMatching(others, numbered)).toEqual([]);
+    expect(linesMatching(others, /\b(olderMembers|hasOlderMembers)\b/)).toEqual([]);
+  });
+});
+
 describe('tests', () => {
   test('use no only, skip, todo or fails modifier', () => {
     const partial = /\b(test|it|describe)\.(only|skip|todo|fails)\b/;

@@ -127,7 +127,7 @@ export class TableRestores {
     let isCommitted = false;
     try {
       isCommitted = await catalog.commit(({ tables }) =>
-        tables.get(table.id)?.isRestoring ? added : undefined,
+        tables.get(table.id)?.isStaged ? added : undefined,
       );
     } finally {
       if (!isCommitted) magnetic.retire([key]);

@@ -55,7 +55,7 @@ export function isFenced({ placements }: Placed, account: AccountKey): boolean {
 /** Whether background work must leave the table as it is, because it is incomplete or outdated. */
 export function isDormant({ placements }: Placed, table: TableEntry): boolean {
   const phase = placements.get(table.account)?.phase;
-  return table.isRestoring === true || phase === 'installing' || phase === 'left';
+  return table.isStaged === true || phase === 'installing' || phase === 'left';
 }
 
 /** Their objects arrive before any tile has them, so they must not count as orphans. */

@@ -17,7 +17,9 @@ import { type SchemaJson, TableSchema } from '../tables/table-schema.ts';
 
 type TagsJson = readonly (readonly [key: string, value: string])[];
 type DatabaseJson = Omit<DatabaseEntry, 'tables' | 'tags'> & { readonly tags: TagsJson };
-export type TableJson = Omit<TableEntry, 'account' | 'schema' | 'tags'> & {
+export type TableJson = Omit<TableEntry, 'account' | 'schema' | 'tags' | 'isStaged'> & {
+  /** The stored name of `isStaged`. */
+  readonly isRestoring?: true;
   readonly account?: AccountKey;
   readonly tags: TagsJson;
   readonly schema: SchemaJson;
@@ -36,13 +38,24 @@ export interface AccountJson {
   readonly users?: readonly UserEntry[];
 }
 
-export function tableToJson({ schema, tags, ...table }: TableEntry): TableJson {
-  return { ...table, tags: [...tags], schema: schema.toJson() };
+export function tableToJson({ schema, tags, isStaged, ...table }: TableEntry): TableJson {
+  return {
+    ...table,
+    ...(isStaged && { isRestoring: true }),
+    tags: [...tags],
+    schema: schema.toJson(),
+  };
 }
 
-export function tableFromJson(table: TableJson): TableEntry {
+export function tableFromJson({ isRestoring, ...table }: TableJson): TableEntry {
   const { account = OWN_ACCOUNT, tags, schema } = table;
-  return { ...table, account, tags: new Map(tags), schema: TableSchema.fromJson(schema) };
+  return {
+    ...table,
+    ...(isRestoring && { isStaged: true }),
+    account,
+    tags: new Map(tags),
+    schema: TableSchema.fromJson(schema),
+  };
 }
 
 export function accountToJson(part: AccountEntry) {

@@ -74,7 +74,7 @@ export function decidePublishTable(state: AccountState, id: TableId): Decision {
 
 export function stagedTable(state: AccountState, id: TableId): TableEntry | ServiceError {
   const table = state.tables.get(id);
-  if (table?.isRestoring && table.account === state.account) return table;
+  if (table?.isStaged && table.account === state.account) return table;
   return new ServiceError('ResourceNotFoundException', `The table restore ${id} does not exist.`);
 }
 

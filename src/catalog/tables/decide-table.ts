@@ -120,7 +120,7 @@ export function decideUndeleteTable(state: AccountState, name: TableName): Decis
   const dropped = [...state.tables.values()].filter(
     (table) =>
       table.droppedMs !== undefined &&
-      !table.isRestoring &&
+      !table.isStaged &&
       // A marker table that is older than its owner has belonged to another table of that name.
       table.id > (database.tables.get(ownerOf(name.table)) ?? -1) &&
       table.account === state.account &&

@@ -82,8 +82,8 @@ export interface TableEntry {
   readonly comment?: string | undefined;
   /** When the table was soft-deleted; absent for a live table. It can be restored for a while. */
   readonly droppedMs?: number;
-  /** Set while the table is being restored from a backup. It also has `droppedMs` then. */
-  readonly isRestoring?: true;
+  /** Set until a new table is published (decide-staged-table.ts). It also has `droppedMs` then. */
+  readonly isStaged?: true;
   readonly schema: TableSchema;
   /** Present for a view, plain or materialized. */
   readonly view?: ViewDefinition;

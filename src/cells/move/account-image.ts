@@ -40,7 +40,7 @@ export async function imageOf(
   account: AccountKey,
   magnetic: MagneticStore,
 ): Promise<AccountImage> {
-  const entries = tablesOfAccount(state, account).filter(({ isRestoring }) => !isRestoring);
+  const entries = tablesOfAccount(state, account).filter(({ isStaged }) => !isStaged);
   checkFileCount(sumOf(entries, ({ id }) => state.tiles.sizeOf(id).objects));
   const tables = [];
   const tiles: TileContents[] = [];

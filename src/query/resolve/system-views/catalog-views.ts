@@ -428,8 +428,8 @@ function tablesOf(database: string, { state, reader }: ViewContext): readonly st
 /** The account's soft-deleted tables that the caller may read or describe under their names. */
 function deletedTables({ state, reader }: ViewContext): readonly (readonly string[])[] {
   return [...state.tables.values()].flatMap((table) => {
-    const { account, database, name, droppedMs, isRestoring } = table;
-    const isDeleted = droppedMs !== undefined && !isRestoring && account === state.account;
+    const { account, database, name, droppedMs, isStaged } = table;
+    const isDeleted = droppedMs !== undefined && !isStaged && account === state.account;
     if (!isDeleted || isMarkerTable(name) || !maySee(reader, database, name)) return [];
     return [[database, name, kindOfTable(table), String(Math.floor(droppedMs))]];
   });
