@@ -6,8 +6,9 @@
  * Older rows are sealed into objects by advancing the manual clock two days, and their tiles are
  * offloaded to a manifest. Later rows stay in the WAL, in a table with comments, renamed columns
  * and a dropped column. The fixture also has tags, a disabled scheduled query, two batch loads, an
- * UNLOAD, objects with series indexes, a user, a database of another account, a plain view, a downsampled view, and a
- * materialized view with stored and stale bins.
+ * UNLOAD, objects with series indexes, a user, a database of another account, a plain view, a
+ * downsampled view, and a materialized view with stored and stale bins. One mutation has been staged
+ * and committed, and a crash has interrupted the staging of another.
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
@@ -61,7 +62,13 @@ const LAST_CHANGES = [
   `ALTER TABLE ${DATABASE}.up RENAME COLUMN host TO node`,
   `DELETE FROM ${DATABASE}.hosts WHERE note = 'ü6'`,
 ];
+/** The table's objects take so much to describe that neither of these fits one record. */
+const STAGED_CHANGES = {
+  committed: `DELETE FROM ${DATABASE}.wide WHERE n % 7 = 0`,
+  pending: `UPDATE ${DATABASE}.wide SET n = -1 WHERE n % 7 = 1`,
+};
 const QUERIES = [
+  `SELECT count(*), sum(n), min(n) FROM ${DATABASE}.wide`,
   `SELECT node, count(*) FROM ${DATABASE}."up$markers" GROUP BY 1`,
   'SHOW DATABASES',
   `SHOW TABLES FROM ${DATABASE}`,
@@ -96,9 +103,16 @@ try {
   const server = await start(flags);
   await fill(server.url);
   await server.stop();
-  const last = await start(flags);
+  const staging = await start(flags);
+  await call(staging.url, 'Query', { QueryString: STAGED_CHANGES.committed });
+  await staging.stop('SIGKILL');
+  const last = await start([...flags, '--crash-at', 'change: staged']);
   await fillLogs(last.url);
+  const failure = await call(last.url, 'Query', { QueryString: STAGED_CHANGES.pending }).catch(
+    (error) => error,
+  );
   await last.stop('SIGKILL');
+  if (!(failure instanceof TypeError)) throw new Error('the server has not crashed while staging');
   for (const file of readdirSync(folder).filter((each) => /^(lock-|running)/.test(each)))
     rmSync(join(folder, file));
   // The clock of the machine is two days behind, which must not matter for what is stored.
@@ -154,7 +168,7 @@ async function fill(url) {
     DatabaseName: DATABASE,
     Tags: [{ Key: 'team', Value: 'a' }],
   });
-  for (const TableName of ['archive', 'fleet', 'hosts', 'loaded', 'recent', 'results']) {
+  for (const TableName of ['archive', 'fleet', 'hosts', 'loaded', 'recent', 'results', 'wide']) {
     await call(url, 'CreateTable', { DatabaseName: DATABASE, TableName, ...LATE });
   }
   const nowMs = Date.now();
@@ -163,6 +177,7 @@ async function fill(url) {
       await writeHosts(url, nowMs - day * 86_400_000, table);
     await writeHosts(url, nowMs - day * 86_400_000, 'fleet', 100);
   }
+  await writeWide(url, nowMs);
   await loadFile(url, nowMs - 3_600_000, 1);
   // What this one replaces is kept, so that it can be taken back.
   await loadFile(url, nowMs - 3_600_000, 2);
@@ -201,6 +216,20 @@ async function writeHosts(url, endMs, TableName = 'hosts', hosts = 5) {
     Time: String(endMs - row * 60_000),
   }));
   await call(url, 'WriteRecords', { DatabaseName: DATABASE, TableName, Records });
+}
+
+/** These rows are sealed into some hundred objects, whose entries list the long values. */
+async function writeWide(url, endMs) {
+  for (let first = 0; first < 12_000; first += 100) {
+    const Records = Array.from({ length: 100 }, (_, row) => ({
+      Dimensions: [...'abcdefg'].map((Name) => ({ Name, Value: `${row % 4}`.padEnd(240, Name) })),
+      MeasureName: 'metrics',
+      MeasureValueType: 'MULTI',
+      MeasureValues: [{ Name: 'n', Value: String(first + row), Type: 'BIGINT' }],
+      Time: String(endMs - (12_000 - first - row) * 1000),
+    }));
+    await call(url, 'WriteRecords', { DatabaseName: DATABASE, TableName: 'wide', Records });
+  }
 }
 
 async function loadFile(url, timeMs, RecordVersion) {

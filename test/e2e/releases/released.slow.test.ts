@@ -9,11 +9,13 @@
  */
 import { execFile } from 'node:child_process';
 import { readdirSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
+import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Command } from 'commander';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { stagedObjects } from '../../../src/catalog/api.ts';
+import { StoredDirectory } from '../../../src/cli/inspect/stored-directory.ts';
 import { createProgram } from '../../../src/cli/program.ts';
 import {
   makeDataDir,
@@ -115,6 +117,23 @@ describe.each(versions)('version %s', (version) => {
     });
     expect(missing).toEqual([]);
   });
+});
+
+test('inspect counts the objects that a crashed mutation has staged as live', async () => {
+  const dataDir = await makeDataDir();
+  onTestFinished(() => rm(dataDir, { recursive: true, force: true }));
+  const archive = join(RELEASED, 'staged-changes', 'data.tar.gz');
+  await promisify(execFile)('tar', ['-xzf', archive, '-C', dataDir]);
+  const { state } = await (await StoredDirectory.open(dataDir)).catalog();
+  const staged = [...state.staged.values()].flatMap((each) => stagedObjects(state, each));
+  expect(staged.length).toBeGreaterThan(0);
+  const { code, stdout } = await runCommand(['inspect', 'objects', dataDir, '--json']);
+  const lines = stdout
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line));
+  const live = lines.filter((line) => line.state === 'live').map(({ key }) => key);
+  expect([code, live]).toEqual([0, expect.arrayContaining(staged.map(({ key }) => key))]);
 });
 
 /** Each of thousands of flags asks for the help of its command. */
