@@ -5,6 +5,7 @@
  */
 import type { IncomingMessage } from 'node:http';
 import { GATEWAY_CONNECT_MS_MAX } from '../base/limits/cluster.ts';
+import { REQUEST_HEADER_BYTES_MAX } from '../base/limits/requests.ts';
 import type { Outgoing } from '../host/network/outgoing.ts';
 import type { HttpRequest } from './messages.ts';
 import { FORWARDED_SCHEME, schemeOf } from './request-info.ts';
@@ -70,7 +71,9 @@ export function proxyToMember(
       ...(body ? ['Content-Length', `${body.length}`] : ['Transfer-Encoding', 'chunked']),
     );
   const timeout = GATEWAY_CONNECT_MS_MAX;
-  const sent = outgoing.request(url, use, { method, path, headers, timeout });
+  // A Trino client gets its prepared statement in a header, and sends it back in one.
+  const maxHeaderSize = REQUEST_HEADER_BYTES_MAX;
+  const sent = outgoing.request(url, use, { method, path, headers, timeout, maxHeaderSize });
   let isConnected = false;
   sent.once('socket', (socket) => {
     isConnected = sent.reusedSocket;

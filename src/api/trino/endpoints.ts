@@ -12,7 +12,7 @@
  * as those of the AWS API (statements.ts).
  */
 import { ServiceError } from '../../base/errors.ts';
-import { QUERY_STRING_BYTES_MAX } from '../../base/limits/query.ts';
+import { TRINO_STATEMENT_BYTES_MAX } from '../../base/limits/query.ts';
 import { systemClock } from '../../host/clock.ts';
 import type { BufferedRoute, HttpPage } from '../../http/buffered-route.ts';
 import { CATALOG } from '../../query/analyse/api.ts';
@@ -38,6 +38,9 @@ const QUERY_PATH = '/v1/query/{id}';
 const SIGN_IN =
   'Sign in with an access key as the user and its secret as the password. Clients that send no ' +
   'password by plain HTTP take KEY:SECRET as the user, without a password.\n';
+const TOO_LONG =
+  `The statement is longer than ${TRINO_STATEMENT_BYTES_MAX} bytes. Send fewer rows with each ` +
+  'statement, in pandas with a smaller chunksize.\n';
 const NO_QUERY_INFO = {
   status: 501,
   message: 'Query information is not supported. Use SHOW QUERIES or EXPLAIN ANALYZE.',
@@ -51,7 +54,7 @@ export function trinoRoutes(deps: EndpointContext): readonly BufferedRoute[] {
   ): BufferedRoute => ({
     method,
     path,
-    bodyBytesMax: QUERY_STRING_BYTES_MAX,
+    bodyBytesMax: TRINO_STATEMENT_BYTES_MAX,
     async admit(head) {
       const refusal = await admissionError(withCredentials(head), deps);
       return refusal && counted(refused(refusal));
@@ -110,6 +113,7 @@ function cancel(queryId: string, { caller, queries }: Call): HttpPage {
 function refused(refusal: Refusal): HttpPage {
   const { status, message } = refusal;
   const page = { status, contentType: 'text/plain; charset=utf-8' };
+  if (status === 413) return { ...page, body: TOO_LONG };
   if (status !== 401) return withRetryAfter({ ...page, body: `${message}\n` });
   return { ...page, body: SIGN_IN, headers: { 'WWW-Authenticate': 'Basic realm="Tessera"' } };
 }

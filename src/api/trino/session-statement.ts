@@ -10,9 +10,9 @@
  *   SET SESSION, SET TIME ZONE …    ──► accepted, with a warning that they have no effect
  */
 import { CATALOG } from '../../query/analyse/api.ts';
-import { type Token, tokenize } from '../../query/parse/api.ts';
+import { type Token, tokenize, withinLimit } from '../../query/parse/api.ts';
 import { TrinoError } from './errors.ts';
-import { encoded, type Session } from './session.ts';
+import { encoded, headerOfPrepared, preparedText, type Session } from './session.ts';
 
 export type Order =
   /** A text for the query service. */
@@ -63,7 +63,7 @@ const FORMS: Readonly<Record<string, (reading: Reading) => Order>> = {
   },
   PREPARE: ({ text, tokens }) => {
     if (tokens[2]?.word !== 'FROM') throw new TrinoError('SYNTAX_ERROR', 'PREPARE name FROM text');
-    const added = `${encoded(nameAt(tokens, 1))}=${encoded(textFrom(text, tokens, 3))}`;
+    const added = `${encoded(nameAt(tokens, 1))}=${headerOfPrepared(textFrom(text, tokens, 3))}`;
     return changed('PREPARE', { 'Added-Prepare': added });
   },
   'DEALLOCATE PREPARE': ({ tokens }) =>
@@ -80,7 +80,7 @@ const FORMS: Readonly<Record<string, (reading: Reading) => Order>> = {
   },
 };
 
-/** Throws TrinoError for an invalid session statement. */
+/** Throws TrinoError or ValidationException for an invalid session statement. */
 export function orderOf(text: string, session: Session): Order {
   const head = tokenize(text, 3);
   const [first = '', second = ''] = head.map(({ word }) => word);
@@ -89,7 +89,8 @@ export function orderOf(text: string, session: Session): Order {
   const isTable = first === 'DESCRIBE' && head[2]?.kind !== 'word' && head[2]?.kind !== 'quoted';
   if (read === undefined || isTable) return { kind: 'run', sql: text };
   // The statement after PREPARE name FROM is passed on as text.
-  return read({ text, tokens: tokenize(text, first === 'PREPARE' ? 4 : undefined), session });
+  const tokens = withinLimit(tokenize(text, first === 'PREPARE' ? 4 : undefined));
+  return read({ text, tokens, session });
 }
 
 function changed(
@@ -181,7 +182,7 @@ function nameAt(tokens: readonly Token[], at: number): string {
 function preparedAt(tokens: readonly Token[], at: number, { prepared }: Session): string {
   const name = nameAt(tokens, at);
   const text = prepared.get(name) ?? prepared.get(name.toLowerCase());
-  if (text !== undefined) return text;
+  if (text !== undefined) return preparedText(text);
   throw new TrinoError('NOT_FOUND', `Prepared statement not found: ${name}`);
 }
 
@@ -214,30 +215,43 @@ function argumentsIn(text: string, tokens: readonly Token[], from: number): read
 /** Keywords that precede a row count, where only digits are allowed. */
 const COUNTING = new Set(['LIMIT', 'OFFSET', 'FIRST', 'NEXT']);
 const WHOLE_NUMBER = /^(?:(?:TINYINT|SMALLINT|INTEGER|INT|BIGINT)\s*'(\d+)'|(\d+))$/i;
+/** These need no parentheses in a list, where they would double the number of tokens. */
+const PLAIN_LITERAL = /^(?:-?[\w.]+|(?:\w+ )?'[^']*')$/;
 
 function withValues(sql: string, values: readonly string[]): string {
   let count = 0;
-  const text = replaced(sql, (at, before) => {
+  const text = replaced(sql, (at, before, isListed) => {
     count = at + 1;
     const value = values[at] ?? '';
     const [, typed, digits = typed] = WHOLE_NUMBER.exec(value) ?? [];
-    return COUNTING.has(before) && digits !== undefined ? digits : `(${value})`;
+    if (COUNTING.has(before) && digits !== undefined) return digits;
+    return PLAIN_LITERAL.test(value) && isListed ? value : `(${value})`;
   });
   if (count === values.length) return text;
   const message = `Incorrect number of parameters: expected ${count} but found ${values.length}`;
   throw new TrinoError('GENERIC_USER_ERROR', message);
 }
 
-/** Replaces each `?` placeholder, given its index and the preceding word. */
-function replaced(sql: string, by: (at: number, before: string) => string): string {
+/**
+ * Replaces each `?` placeholder, given its index, the preceding word, and whether it is a whole
+ * item of a list in parentheses.
+ */
+function replaced(
+  sql: string,
+  by: (at: number, before: string, isListed: boolean) => string,
+): string {
   if (!sql.includes('?')) return sql;
   let text = '';
   let copied = 0;
   let before = '';
   let at = 0;
-  for (const token of tokenize(sql)) {
+  const tokens = withinLimit(tokenize(sql));
+  const isAt = (index: number, symbols: string) =>
+    tokens[index]?.kind === 'symbol' && symbols.includes(tokens[index].text);
+  for (const [index, token] of tokens.entries()) {
     if (token.kind === 'invalid' && sql.slice(token.from, token.until) === '?') {
-      text += sql.slice(copied, token.from) + by(at++, before);
+      const isListed = isAt(index - 1, '(,') && isAt(index + 1, ',)');
+      text += sql.slice(copied, token.from) + by(at++, before, isListed);
       copied = token.until;
     }
     before = token.word;

@@ -8,14 +8,17 @@
  * Presto clients use the prefix X-Presto- instead. A statement that changes the session returns the
  * change in response headers (session-statement.ts).
  */
+import { deflateRawSync, inflateRawSync } from 'node:zlib';
+import { PREPARED_PLAIN_CHARS_MAX, TRINO_STATEMENT_BYTES_MAX } from '../../base/limits/query.ts';
 import type { RequestHead } from '../../http/buffered-route.ts';
+import { TrinoError } from './errors.ts';
 
 export interface Session {
   /** The prefix of all header names: `X-Trino-` or `X-Presto-`. */
   readonly prefix: string;
   /** The default database for unqualified table names. */
   readonly schema: string | undefined;
-  /** The SQL text of the client's prepared statements, by name. */
+  /** The client's prepared statements by name, in the form that preparedText() takes. */
   readonly prepared: ReadonlyMap<string, string>;
   /** Whether the client has started a transaction, and not ended it. */
   readonly isInTransaction: boolean;
@@ -58,6 +61,38 @@ export function withCredentials(head: RequestHead): RequestHead {
 
 export function encoded(text: string): string {
   return encodeURIComponent(text);
+}
+
+/** No statement begins like this. */
+const COMPRESSED = '$deflate:';
+
+/**
+ * Returns the form in which a client keeps a prepared statement, and sends it with each request.
+ * Clients do not look into it, so a long one is compressed, as in Trino. Throws TrinoError if that
+ * is not enough.
+ */
+export function headerOfPrepared(sql: string): string {
+  const plain = encoded(sql);
+  if (plain.length <= PREPARED_PLAIN_CHARS_MAX) return plain;
+  const compressed = encoded(COMPRESSED + deflateRawSync(sql).toString('base64url'));
+  if (compressed.length <= PREPARED_PLAIN_CHARS_MAX) return compressed;
+  throw new TrinoError(
+    'GENERIC_USER_ERROR',
+    `A prepared statement must fit into a header of ${PREPARED_PLAIN_CHARS_MAX} bytes when it is ` +
+      'compressed. Use parameters for its values, or EXECUTE IMMEDIATE (in JDBC: ' +
+      'explicitPrepare=false).',
+  );
+}
+
+/** Returns the SQL of an entry of `Session.prepared`. Throws TrinoError. */
+export function preparedText(kept: string): string {
+  if (!kept.startsWith(COMPRESSED)) return kept;
+  const compressed = Buffer.from(kept.slice(COMPRESSED.length), 'base64url');
+  try {
+    return inflateRawSync(compressed, { maxOutputLength: TRINO_STATEMENT_BYTES_MAX }).toString();
+  } catch {
+    throw new TrinoError('GENERIC_USER_ERROR', 'The header of the prepared statement is damaged.');
+  }
 }
 
 function prefixOf(headers: RequestHead['headers']): string {

@@ -4,6 +4,23 @@
 
 /** Length of a statement, in UTF-8. @public */
 export const QUERY_STRING_BYTES_MAX = 262_144;
+/**
+ * Length of a statement of a Trino client, in UTF-8. With parameters, 1000 rows of 130 doubles have
+ * this length. @public
+ */
+export const TRINO_STATEMENT_BYTES_MAX = 4 * 1024 * 1024;
+/**
+ * Names, literals and symbols in a statement. A value in a list takes two or three of them. Only a
+ * statement of a Trino client can be long enough to have more. @public
+ */
+export const STATEMENT_TOKENS_MAX = 500_000;
+/**
+ * Length from which the text of a prepared statement is compressed in the headers of the Trino
+ * protocol. Python reads no header line above 64 KiB.
+ */
+export const PREPARED_PLAIN_CHARS_MAX = 64_000;
+/** Values from which a VALUES list is passed to DuckDB as text, instead of as expressions. */
+export const PACKED_VALUES_MIN = 2000;
 /** Rows on one page of a result, which is also the largest value of MaxRows. @public */
 export const QUERY_ROWS_PER_PAGE_MAX = 1000;
 /** JSON of one page of a result. A page may have fewer rows than MaxRows because of it. @public */
@@ -98,9 +115,8 @@ export const WORKERS_RETIRED_MAX = 4;
 /** Levels of nested expressions and sub-queries. @public */
 export const SQL_DEPTH_MAX = 200;
 /**
- * Characters of the DuckDB SQL that a statement is translated into. A statement of full length that
- * lists doubles becomes five times as long, 1.4 million characters; longer SQL repeats its own
- * parts. @public
+ * Characters of the DuckDB SQL that a statement is translated into, apart from long strings and the
+ * literals of long VALUES lists. An IN list of doubles becomes five times as long. @public
  */
 export const LOWERED_CHARS_MAX = 2 * 1024 * 1024;
 /**
@@ -155,7 +171,7 @@ export const ROW_FIELDS_MAX = 1000;
 export const WINDOWS_MAX = 200;
 /**
  * Nodes of a statement's syntax tree. Operands that the analysis repeats (NULLIF, a CASE of a
- * value) count each time. A statement of full length has at most 130,000. @public
+ * value) count each time. A statement of the Query API has at most 130,000. @public
  */
 export const TREE_NODES_MAX = 200_000;
 /**
@@ -177,6 +193,13 @@ export const SET_PARTS_MAX = 500;
  * each object, in quadratic time. An IN list counts as one. @public
  */
 export const MUTATION_CONDITIONS_MAX = 5000;
+/**
+ * Rows that the sub-queries of a DELETE or UPDATE return together, or that a MERGE with a DELETE
+ * clause affects. They are kept in a local file, which is read for each object. @public
+ */
+export const STAGED_ROWS_MAX = 100_000_000;
+/** WHEN clauses of a MERGE. Each adds a branch to the expression of every column. @public */
+export const MERGE_CLAUSES_MAX = 100;
 /** Named queries in one WITH. @public */
 export const NAMED_QUERIES_MAX = 1000;
 /** Combinations that combinations() returns, as in Presto. @public */

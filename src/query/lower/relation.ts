@@ -39,6 +39,7 @@ import { type EvaluationOrder, excludesRows, opaqueText, pinnedText } from './ev
 import { type ExpressionContext, expressionText } from './expression.ts';
 import { holdsFailingConstant } from './guards.ts';
 import { asJoinCondition, joinConditionText, joiningConjuncts } from './join-condition.ts';
+import { packedValues } from './packed-values.ts';
 import { ParsedColumns } from './parsed-columns.ts';
 import { passCondition, passesText } from './passes.ts';
 import {
@@ -280,7 +281,10 @@ export class RelationLowering {
     return { ...this.#wrapped({ ...late.select, items: [item] }), where: [item.name] };
   }
 
-  #values({ columns, rows }: RelationOf<'values'>): Select {
+  #values(relation: RelationOf<'values'>): Select {
+    const packed = packedValues(relation, this.#context.constants, (value) => this.#text(value));
+    if (packed !== undefined) return selectFrom(`(${packed}) AS ${this.#name('t')}`);
+    const { columns, rows } = relation;
     const names = columns.map(nameOf);
     if (rows.flat().some((value) => isDeep(value, this.#context.constants))) {
       const selects = rows.map((row) => {

@@ -10,7 +10,6 @@ import {
   LOWERED_CHARS_MAX,
   LOWERED_LAMBDAS_ALL_MAX,
   LOWERED_LAMBDAS_MAX,
-  QUERY_STRING_BYTES_MAX,
   SUBQUERIES_MAX,
   SUBQUERY_DEPTH_MAX,
   SYSTEM_VIEW_CHARS_MAX,
@@ -51,6 +50,9 @@ const TOO_COMPLEX = 'The query is too complex. Compute what it repeats in a sub-
 
 const TOO_MANY_WINDOWS = `A query cannot have more than ${WINDOWS_MAX} different windows`;
 
+/** The shorter strings of a table's columns stay below LOWERED_CHARS_MAX together. */
+const LISTED_CHARS_MIN = 1024;
+
 const QUOTED = /'[^']*(?:''[^']*)*'|"[^"]*"/g;
 
 /** Throws ValidationException for a text that is too long. */
@@ -62,13 +64,13 @@ export function checkLength(text: string): string {
 }
 
 /**
- * Counts the characters of the strings in which system views list names. They are data, and cost
- * the planning little. No statement of a client has strings that long.
+ * Counts the characters of long strings, such as those in which system views list names, and
+ * VALUES lists their literals (packed-values.ts). They are data, and cost the planning little.
  */
 function listedChars(text: string): number {
   let chars = 0;
   for (const { 0: quoted } of text.matchAll(QUOTED)) {
-    if (quoted.length > QUERY_STRING_BYTES_MAX) chars += quoted.length;
+    if (quoted.length > LISTED_CHARS_MIN) chars += quoted.length;
   }
   return chars;
 }

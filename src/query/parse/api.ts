@@ -18,7 +18,7 @@ import { parseWholeExpression, parseWholeStatement } from './statements.ts';
 export type * from './ast.ts';
 export type * from './ast-definitions.ts';
 export { disabledFastPaths } from './hints.ts';
-export { ParseError, type Token, tokenize } from './lexer.ts';
+export { ParseError, type Token, tokenize, withinLimit } from './lexer.ts';
 export { textOf } from './source-text.ts';
 
 const GRAMMAR = { expression: readExpression, value: parseValue, query: parseQuery };

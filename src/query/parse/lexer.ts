@@ -12,7 +12,7 @@
 
 import type { Steps } from '../../base/concurrency/steps.ts';
 import { ServiceError } from '../../base/errors.ts';
-import { SQL_DEPTH_MAX, TOKENS_PER_TURN } from '../../base/limits/query.ts';
+import { SQL_DEPTH_MAX, STATEMENT_TOKENS_MAX, TOKENS_PER_TURN } from '../../base/limits/query.ts';
 import type { Position, ShortIntervalUnit } from './ast.ts';
 
 /** The capture groups hold a token's content, in the order in which contentOf() reads them. */
@@ -36,22 +36,36 @@ const UNTERMINATED = [
   [/\/\*/y, 'a comment without an end'],
 ] as const;
 
-/** With `tokensMax`, only the first tokens are read. The last token is always of kind `end`. */
-export function tokenize(sql: string, tokensMax = Number.POSITIVE_INFINITY): readonly Token[] {
+/**
+ * Reads at most `tokensMax` tokens, by default one more than a statement may have. The last token
+ * is always of kind `end`.
+ */
+export function tokenize(sql: string, tokensMax = STATEMENT_TOKENS_MAX + 1): readonly Token[] {
   const tokens: Token[] = [];
   tokens.push(readTokens(sql, START, tokens, tokensMax));
   return tokens;
 }
 
+/** Throws ValidationException if the statement has too many tokens. */
 export function* tokenizeInSteps(sql: string): Steps<readonly Token[]> {
   const tokens: Token[] = [];
   let end = readTokens(sql, START, tokens, TOKENS_PER_TURN);
-  while (end.from < sql.length) {
+  while (end.from < sql.length && tokens.length <= STATEMENT_TOKENS_MAX) {
     yield;
     end = readTokens(sql, end, tokens, tokens.length + TOKENS_PER_TURN);
   }
   tokens.push(end);
-  return tokens;
+  return withinLimit(tokens);
+}
+
+/** Returns all tokens of a statement. Throws ValidationException if they are too many. */
+export function withinLimit(tokens: readonly Token[]): readonly Token[] {
+  if (tokens.length - 1 <= STATEMENT_TOKENS_MAX) return tokens;
+  throw new ServiceError(
+    'ValidationException',
+    `The statement has more than ${STATEMENT_TOKENS_MAX} names, literals and symbols. ` +
+      'Send fewer rows or values with each statement.',
+  );
 }
 
 const START: Pick<Token, 'at' | 'from'> = { at: { line: 1, column: 1 }, from: 0 };

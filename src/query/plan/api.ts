@@ -6,7 +6,7 @@
 export { BUCKET, withBandJoins } from './band-joins.ts';
 export { type PlannedBySeries, planBySeries } from './by-series/plan-by-series.ts';
 export type { DirectResult, DirectRows } from './direct.ts';
-export { foldToNanos } from './fold.ts';
+export { fold, foldToNanos } from './fold.ts';
 export { type Probe, probeOf } from './join-keys.ts';
 export { seriesFiltersOf } from './kernel-filter.ts';
 export type { PlannedKernel } from './kernel-rule.ts';

@@ -71,6 +71,13 @@ stored = pandas.read_sql("SELECT time, device, level FROM gaps ORDER BY device",
 pandas.testing.assert_frame_equal(stored, gaps, check_dtype=False)
 cursor.execute("DROP TABLE gaps").fetchall()
 
+times = pandas.date_range("2024-05-01", periods=1500, freq="s")
+wide = pandas.DataFrame({f"c{n}": [(row + n) / 7 for row in range(1500)] for n in range(60)})
+wide.assign(time=times).to_sql("wide", engine, index=False, method="multi", chunksize=1000)
+stored = pandas.read_sql("SELECT * FROM wide ORDER BY time", engine)[list(wide.columns)]
+pandas.testing.assert_frame_equal(stored, wide, check_exact=True)
+cursor.execute("DROP TABLE wide").fetchall()
+
 tokyo = datetime(2024, 5, 1, 7, tzinfo=ZoneInfo("Asia/Tokyo"))
 cursor.execute("SELECT time AT TIME ZONE 'Asia/Tokyo' FROM weather WHERE time = ?", (tokyo,))
 [[found]] = cursor.fetchall()
