@@ -4,7 +4,8 @@
  *     a query                       its rows are the result
  *     UNLOAD                        its query's rows go to files (unload/)
  *     INSERT, CREATE TABLE … AS     its query's rows go to a table (insert/)
- *     DELETE, UPDATE, UNDELETE …    stored rows are changed (mutate/)
+ *     MERGE                         the same, and those that it deletes to a mutation (insert/)
+ *     DELETE, UPDATE, UNDELETE …    stored rows are changed (mutate/), after any sub-queries have run
  *     CREATE, ALTER, DROP           the catalog is changed (ddl/)
  *     SHOW, DESCRIBE                the catalog has the rows (show/)
  *
@@ -15,10 +16,9 @@
 import { assertDefined } from '../base/assert.ts';
 import { type ServiceError, validation } from '../base/errors.ts';
 import { planWithCompanions } from '../mutations/api.ts';
-import type { ResultColumn } from '../query/analyse/api.ts';
+import type { AnalysedChange, ResultColumn } from '../query/analyse/api.ts';
 import { noteOn } from '../query/analyse/api.ts';
 import type {
-  ConsumeRows,
   FixedResult,
   OtherStatement,
   PreparedQuery,
@@ -28,10 +28,14 @@ import type {
 import type { PageSource } from '../query/results/api.ts';
 import { FetchedPages, FixedPages, UNLOAD_COLUMNS } from '../query/results/api.ts';
 import type { BucketsOf } from '../substrate/buckets/api.ts';
+import type { Committed } from '../transactions/api.ts';
+import { ChangePages, type QueryChange } from './change-pages.ts';
 import { planAlteration, runAlteration } from './ddl/alterations.ts';
 import { runDefinition } from './ddl/definitions.ts';
-import { InsertPages } from './insert/insert-pages.ts';
-import { runMutation } from './mutate/run-mutation.ts';
+import { equalRowsWarning, type PreparedInsert, runInsert } from './insert/run-insert.ts';
+import { runMerge } from './insert/run-merge.ts';
+import { runMutation, runWithSubqueries } from './mutate/run-mutation.ts';
+import { StagedFile } from './mutate/staged-file.ts';
 import {
   ALTER_COLUMNS,
   definitionColumns,
@@ -73,31 +77,80 @@ export function dispatch(
 
 function withQuery(query: PreparedQuery, run: StatementRun, deps: DispatchDeps): RunningStatement {
   const { queryId, request } = run;
-  const { pages } = deps.engine;
-  const {
-    insertion,
-    unload,
-    query: { columns },
-  } = query.planned;
-  const start = (own: readonly ResultColumn[], consume?: ConsumeRows) => ({
-    columns: query.analyzed ? query.columns : own,
-    source: pages.of(query, request, consume),
-    isChange: insertion !== undefined,
-    writesRows: consume !== undefined,
-  });
-  if (insertion === undefined && unload === undefined) return start(columns);
+  const { engine } = deps;
+  const { insertion, change, unload } = query.planned;
+  if ((insertion ?? change ?? unload) === undefined) {
+    const source = engine.pages.of(query, request);
+    return { columns: query.columns, source, isChange: false, writesRows: false };
+  }
   if (request.isReadOnly) {
     query.release();
     throw readOnlyError();
   }
-  if (insertion !== undefined) {
-    const changes = changesOf(deps, run);
-    const insert = { ...run, insertion, lookup: query.planned.lookup, readAt: query.position };
-    return start(insertColumns(insertion), (rows) => new InsertPages(rows, insert, changes));
+  if (unload !== undefined) {
+    const buckets = assertDefined(deps.buckets, 'buckets')(request.caller.accountId);
+    const options = { unload, columns: query.planned.query.columns, queryId, buckets };
+    const source = engine.pages.of(query, request, (rows) => new UnloadPages(rows, options));
+    const columns = query.analyzed ? query.columns : UNLOAD_COLUMNS;
+    return { columns, source, isChange: false, writesRows: true };
   }
-  const buckets = assertDefined(deps.buckets, 'buckets')(request.caller.accountId);
-  const options = { unload: unload!, columns, queryId, buckets };
-  return start(UNLOAD_COLUMNS, (rows) => new UnloadPages(rows, options));
+  const changes = changesOf(deps, run);
+  const isStaged = (change ?? insertion?.merge?.deletion) !== undefined;
+  const file = isStaged ? new StagedFile(query, request, engine) : undefined;
+  const own = insertion
+    ? inserting(
+        { ...run, insertion, lookup: query.planned.lookup, readAt: query.position },
+        file,
+        changes,
+      )
+    : mutating(change!, file!, run, changes);
+  const source = new ChangePages(file?.source ?? engine.pages.of(query, request), own);
+  return { columns: own.columns, source, isChange: true, writesRows: true };
+}
+
+function inserting(
+  insert: PreparedInsert,
+  file: StagedFile | undefined,
+  deps: ChangeDeps,
+): QueryChange {
+  const { insertion } = insert;
+  const { creates, merge, returnsId } = insertion;
+  const rowOf = ({ id, rows }: Committed) =>
+    [String(rows), returnsId ? id : [], noteOn(creates) ?? []].flat();
+  return {
+    columns: insertColumns(insertion),
+    cancelNotice: creates
+      ? 'The new table is dropped, unless it was complete.'
+      : 'Its rows are being removed, unless it was complete.',
+    async run(batches, signal) {
+      if (merge)
+        return { row: rowOf(await runMerge({ ...insert, signal }, { file, batches }, deps)) };
+      const result = await runInsert({ ...insert, signal }, batches, deps);
+      return { row: rowOf(result), warning: equalRowsWarning(insertion, result.equalRows) };
+    },
+  };
+}
+
+function mutating(
+  change: AnalysedChange,
+  file: StagedFile,
+  run: StatementRun,
+  deps: ChangeDeps,
+): QueryChange {
+  const columns = mutationColumns(change);
+  return {
+    columns,
+    cancelNotice: 'It changes nothing, unless it was complete.',
+    async run(batches, signal) {
+      const committed = await runWithSubqueries(
+        change,
+        { file, batches },
+        { ...run, signal },
+        deps,
+      );
+      return { row: resultRow(columns, committed) };
+    },
+  };
 }
 
 function other(

@@ -28,6 +28,8 @@ export interface TransactionDeps extends AppendDeps, RollbackDeps {
 export interface AppendOptions {
   /** Whether rows may replace stored ones, which an abort then restores. */
   readonly isUpsert?: boolean;
+  /** Whether the result also counts the rows that equal stored ones, and so change nothing. */
+  readonly countsEqualRows?: boolean;
   /**
    * Present if the rows are computed from stored rows of the table. The transaction then fails if
    * these have changed since `position` in the metadata log, or by an upsert after `lastUpsert`.
@@ -51,6 +53,7 @@ export class Transaction {
   #appended: AppendedRows | undefined;
   #change: { readonly mutation: Mutation; readonly queueMsMax: number | undefined } | undefined;
   #hasAltered = false;
+  #countsEqualRows = false;
 
   constructor(context: CommitContext, deps: TransactionDeps, rollback: Rollback) {
     this.id = context.id;
@@ -78,7 +81,8 @@ export class Transaction {
   /** Resolves with the means to write rows to the table. A transaction appends to one table. */
   async append(table: TableEntry, options: AppendOptions = {}): Promise<AppendedRows> {
     assert(this.#insert === undefined, 'a transaction appends to one table');
-    const { isUpsert, read, publish } = options;
+    const { isUpsert, read, publish, countsEqualRows = false } = options;
+    this.#countsEqualRows = countsEqualRows;
     const { id, log, retry } = this.#context;
     const { catalog, member, catalogBarrier } = this.#deps;
     // Older members would store the rows without the id that undoes them.
@@ -114,7 +118,9 @@ export class Transaction {
   async commit(): Promise<Committed> {
     const { id, log, signal } = this.#context;
     const { catalog } = this.#deps;
-    const appended = await this.#appended?.count();
+    const appended = this.#countsEqualRows
+      ? this.#appended?.written
+      : await this.#appended?.count();
     if (this.hasRows) signal.throwIfAborted();
     const ending =
       appended === undefined

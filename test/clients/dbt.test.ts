@@ -14,7 +14,39 @@ const PACKAGES = ['dbt-core==1.10.23', 'dbt-trino==1.10.6'];
 const server = sharedTessera();
 const rows = (sql: string) => rowsOf(server.query, sql);
 
+/** The mean of each day and host. An increment has the last day again, and later ones. */
+const incremental = (config: string) => `{{ config(materialized='incremental', ${config}) }}
+select date_trunc('day', time) as day, host, avg(celsius) as celsius from {{ ref('valid') }}
+{% if is_incremental() %} where time >= (select max(day) from {{ this }}) {% endif %}
+group by 1, 2`;
+const MERGE = "incremental_strategy='merge', unique_key=['day', 'host']";
+const REPLACE = "incremental_strategy='delete+insert'";
+
+const INCREMENTAL = {
+  merged: incremental(MERGE),
+  merged_recent: incremental(
+    `${MERGE}, incremental_predicates=["DBT_INTERNAL_DEST.day > date '2025-01-01'"],
+    properties={'primary_key': "ARRAY['day', 'host']"}`,
+  ),
+  replaced: incremental(`${REPLACE}, unique_key=['day', 'host']`),
+  replaced_days: incremental(`${REPLACE}, unique_key='day'`),
+  replaced_pairs: incremental(`${REPLACE}, unique_key='day, host'`),
+};
+const WIDE_COLUMNS = Array.from({ length: 40 }, (_, at) => `c${at}`);
+
 const FILES = {
+  ...Object.fromEntries(
+    Object.entries(INCREMENTAL).map(([name, sql]) => [`models/${name}.sql`, sql]),
+  ),
+  'models/peaks.sql': `{{ config(materialized='incremental', incremental_strategy='merge',
+  unique_key='host', properties={'primary_key': "ARRAY['host']"}) }}
+select host, max(celsius) as peak from {{ ref('valid') }} group by 1`,
+  'seeds/wide.csv': [
+    WIDE_COLUMNS.join(),
+    ...Array.from({ length: 1000 }, (_, row) =>
+      WIDE_COLUMNS.map((_, at) => row + at + 0.25).join(),
+    ),
+  ].join('\n'),
   'dbt_project.yml': `name: plant
 profile: tessera
 flags: {send_anonymous_usage_stats: false}`,
@@ -53,15 +85,24 @@ test('models are built and updated', needs('python'), async () => {
 
   await rows('CREATE SCHEMA raw');
   await rows(`CREATE TABLE raw.sensors (time, host, celsius) AS VALUES
-    (TIMESTAMP '2025-03-01 01:00:00', 'a', 10.0), (TIMESTAMP '2025-03-01 02:00:00', 'a', -999.0)`);
+    (TIMESTAMP '2025-03-01 01:00:00', 'a', 10.0), (TIMESTAMP '2025-03-01 02:00:00', 'a', -999.0),
+    (TIMESTAMP '2025-02-28 01:00:00', 'c', 0.0)`);
   run();
-  expect(await rows('SELECT host, celsius FROM marts.daily')).toEqual([['a', '10.0']]);
+  expect(await rows('SELECT host, celsius FROM marts.daily WHERE month(day) = 3')).toEqual([
+    ['a', '10.0'],
+  ]);
 
   await rows("INSERT INTO raw.sensors VALUES (TIMESTAMP '2025-03-01 03:00:00', 'a', 20.0)");
+  await rows("INSERT INTO raw.sensors VALUES (TIMESTAMP '2025-03-02 01:00:00', 'c', 5.0)");
   run();
-  expect(await rows('SELECT host, celsius FROM marts.daily')).toEqual([['a', '15.0']]);
-  expect(await rows('SELECT count(*) FROM marts.valid')).toEqual([['2']]);
+  for (const model of ['daily', ...Object.keys(INCREMENTAL)]) {
+    const found = await rows(`SELECT day(day), host, celsius FROM marts.${model} ORDER BY day`);
+    expect(found.join(' '), model).toBe('28,c,0.0 1,a,15.0 2,c,5.0');
+  }
+  expect((await rows('SELECT * FROM marts.peaks ORDER BY 1')).join(' ')).toBe('a,20.0 c,5.0');
+  expect(await rows('SELECT count(*), max(c39) FROM marts.wide')).toEqual([['1000', '1038.25']]);
+  expect(await rows('SELECT count(*) FROM marts.valid')).toEqual([['4']]);
   expect(await rows('SELECT * FROM marts.by_site')).toEqual([['North', '20.0']]);
   const degrees = await rows('SELECT degrees FROM marts.fahrenheit ORDER BY time');
-  expect(degrees).toEqual([['50.0'], ['68.0']]);
+  expect(degrees).toEqual([['32.0'], ['50.0'], ['68.0'], ['41.0']]);
 });

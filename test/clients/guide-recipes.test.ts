@@ -43,6 +43,8 @@ const SQL = {
   dropMeasure: recipe('alter-tables', 'DROP MEASURE'),
   create: recipe('create-and-insert', 'CREATE SCHEMA'),
   upsert: recipe('create-and-insert', 'ON CONFLICT'),
+  merge: recipe('create-and-insert', 'MERGE INTO'),
+  bySubquery: recipe('change-rows', 'is_faulty'),
   retention: recipe('retention', 'SET PROPERTIES'),
   undoDelete: recipe('change-rows', 'SHOW MUTATIONS'),
   undoImport: recipe('change-rows', 'UNDO IMPORT'),
@@ -185,11 +187,16 @@ test('create-and-insert.md creates, fills and alters a table', async () => {
   ]);
 });
 
-test('create-and-insert.md upserts rows', async () => {
+test('create-and-insert.md upserts and merges rows', async () => {
   for (const sql of ['CREATE SCHEMA plant', ...statementsOf(SQL.upsert)]) await rows(sql);
   expect(await rows('SELECT part, amount FROM plant.stock ORDER BY 1')).toEqual([
     ['pump', '2'],
     ['valve', '7'],
+  ]);
+  for (const sql of statementsOf(SQL.merge)) await rows(sql);
+  expect(await rows('SELECT part, amount FROM plant.stock ORDER BY 1')).toEqual([
+    ['seal', '5'],
+    ['valve', '6'],
   ]);
 });
 
@@ -318,6 +325,18 @@ describe('change-rows.md', () => {
     expect(await rows('SELECT pressure, unit FROM plant.sensors ORDER BY host, time')).toEqual([
       ...['1001.5', '1002.5', '1004.5', '1005.5'].map((pressure) => [pressure, 'hPa']),
       ['2006.5', 'raw'],
+    ]);
+  });
+
+  test('another table selects the rows, and has their corrections', async () => {
+    const lines = ['a', 'b', 'c'].map((host) => `2026-03-01 08:00:00,${host},10.5`);
+    importCsv(['time,host,pressure', ...lines], '--create');
+    await rows(`CREATE TABLE plant.devices (host, is_faulty, bias) AS
+      VALUES ('a', true, 0), ('b', false, 2), ('c', false, 0)`);
+    for (const sql of statementsOf(SQL.bySubquery)) expect(await rows(sql)).toEqual([['1']]);
+    expect(await rows('SELECT host, pressure FROM plant.sensors ORDER BY host')).toEqual([
+      ['b', '8.5'],
+      ['c', '10.5'],
     ]);
   });
 

@@ -7,6 +7,7 @@ import { isUnanswered } from './server.ts';
 
 export const REWRITING_KINDS: readonly string[] = [
   'insert',
+  'merge',
   'create-table-as',
   'update',
   'delete',

@@ -20,8 +20,18 @@ import {
 } from './column-steps.ts';
 import type { Context, Step } from './context.ts';
 import { crashDuring, crashDuringBulkInsert, REWRITING_KINDS, restart } from './crash-steps.ts';
+import { merge } from './merge-steps.ts';
 import { binOf, DAY_MS, MINUTE_MS } from './model.ts';
-import { deleteRows, insert, undelete, undeleteMutation, undoImport, update } from './row-steps.ts';
+import {
+  deleteBySubquery,
+  deleteRows,
+  insert,
+  undelete,
+  undeleteMutation,
+  undoImport,
+  update,
+  updateBySubquery,
+} from './row-steps.ts';
 import type { Server } from './server.ts';
 import { alterDatabase } from './table-kinds.ts';
 import { jump, reveal, setProperties, setWriteProperties } from './time-steps.ts';
@@ -78,11 +88,18 @@ export const STATEMENTS: Record<Exclude<AnyStatement['kind'], ReadOnlyKind>, Ste
   'create-view': createView,
   'drop-view': dropView,
   insert,
+  merge,
   update,
   delete: deleteRows,
   undelete,
   'undelete-mutation': undeleteMutation,
   'undo-import': undoImport,
+};
+
+/** Further steps for kinds of statements, which earlier releases cannot run. */
+const WITH_SUBQUERIES: Partial<typeof STATEMENTS> = {
+  delete: deleteBySubquery,
+  update: updateBySubquery,
 };
 
 const CRASHING_KINDS = Object.keys(STATEMENTS).filter(
@@ -97,7 +114,8 @@ const crash: Step = async (context) => {
     const kind = context.pick(
       CRASHING_KINDS.filter((each) => REWRITING_KINDS.includes(each) === isRewrite),
     );
-    hasCrashed = await crashDuring(context, kind, STATEMENTS[kind]);
+    const step = context.pick([STATEMENTS[kind], WITH_SUBQUERIES[kind] ?? STATEMENTS[kind]]);
+    hasCrashed = await crashDuring(context, kind, step);
   }
 };
 
@@ -148,17 +166,24 @@ export async function runSteps(context: Context, extraSteps = EXTRA_STEPS): Prom
   await context.advance(binOf(Date.now(), weekMs) + 2 * weekMs + offsetMs);
   while (context.model.databases.size < 2) await createDatabase(context);
   const extras = extraSteps.flatMap(([step, count]) => Array<Step>(count).fill(step));
-  const steps = context.shuffled([...Object.values(STATEMENTS), ...extras]);
+  const steps = context.shuffled([
+    ...Object.values(STATEMENTS),
+    ...Object.values(WITH_SUBQUERIES),
+    ...extras,
+  ]);
   await runInOrder(context, [createMaterializedView, ...steps]);
 }
 
 /**
  * Continues a run on another release, which has to show the same rows, and to change them as the
  * model says. The step on kinds of tables is left out, because it uses none of the stored ones.
+ * So is MERGE, which earlier releases lack.
  */
 export async function continueOn(context: Context, release: Server['release']): Promise<void> {
   context.server.release = release;
-  const steps = Object.values(STATEMENTS).filter((step) => step !== alterDatabase);
+  const steps = Object.values(STATEMENTS).filter(
+    (step) => step !== alterDatabase && step !== merge,
+  );
   await runInOrder(context, [restart, ...context.shuffled([...steps, jump, jump])]);
 }
 

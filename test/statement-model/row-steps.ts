@@ -40,6 +40,7 @@ import {
   writableMs,
 } from './model.ts';
 import { LOST } from './server.ts';
+import { subqueryCondition } from './subqueries.ts';
 
 const RETURNING = 'RETURNING mutation_id';
 const UNKNOWN_ID = '0'.repeat(20);
@@ -205,9 +206,14 @@ export async function deleteWhere(context: Context, relation: Relation, where: C
   await remove(context, relation, sql, relation.rows.filter(where.matches));
 }
 
-export const deleteRows: Step = async (context) => {
+const plainCondition = (context: Context, table: Table) => context.condition(table, table.rows);
+
+export const deleteRows: Step = (context) => deleteBy(context, plainCondition);
+export const deleteBySubquery: Step = (context) => deleteBy(context, subqueryCondition);
+
+async function deleteBy(context: Context, conditionOf: typeof plainCondition): Promise<void> {
   const table = context.table();
-  const where = context.condition(table, table.rows);
+  const where = conditionOf(context, table);
   if (!context.oneIn(4)) return await deleteWhere(context, table, where);
   const sql = `DELETE FROM ${table.name} WHERE ${where.sql} PERMANENTLY${maybeReturning(context)}`;
   const isObservable = showsAny(context, table, table.rows.filter(where.matches));
@@ -221,7 +227,7 @@ export const deleteRows: Step = async (context) => {
   table.rows = table.rows.filter((row) => !where.matches(row));
   table.deleted = table.deleted.filter((row) => !where.matches(row));
   await check(context, table);
-};
+}
 
 export const undoImport: Step = async (context) => {
   const table = context.table();
@@ -354,18 +360,22 @@ export async function updateWhere(
   await check(context, relation);
 }
 
-export const update: Step = async (context) => {
+export const update: Step = (context) => updateBy(context, plainCondition);
+export const updateBySubquery: Step = (context) => updateBy(context, subqueryCondition);
+
+async function updateBy(context: Context, conditionOf: typeof plainCondition): Promise<void> {
   const table = context.table();
   const role = context.oneIn(table.partitionKey ? 2 : 3) ? 'dimension' : 'measure';
   const columns = columnsOf(table, role);
   const column = context.prefer(columns, ({ name }) =>
     table.rows.some((row) => cell(row, name) !== null),
   );
-  let where = context.condition(table, table.rows);
+  let where = conditionOf(context, table);
   if (table.kind === 'single' && role === 'measure') {
     const [measure = 'none'] = [...table.measures].find(([, type]) => type === column.type) ?? [];
     const named = equals('measure_name', 'varchar', measure);
-    where = both(named, context.condition(table, table.rows.filter(named.matches)));
+    const rows = table.rows.filter(named.matches);
+    where = both(named, conditionOf === plainCondition ? context.condition(table, rows) : where);
   }
   const value = role === 'measure' ? context.value(column.type) : context.pick(DIMENSION_VALUES);
   const choices = [
@@ -375,4 +385,4 @@ export const update: Step = async (context) => {
   const twin = columns.find((other) => other !== column && other.type === column.type);
   if (twin) choices.push([copy(column, twin), copy(twin, column)]);
   await updateWhere(context, table, context.pick(choices), where);
-};
+}

@@ -23,6 +23,7 @@ interface QueryOutput {
   readonly ColumnInfo: ColumnInfo;
   /** Members of the first release omit it, and always return Timestream JSON. */
   readonly RowEncoding?: PageEncoding;
+  readonly Warning?: string;
   readonly QueryStatus: {
     readonly ProgressPercentage: number;
     readonly CumulativeBytesScanned: number;
@@ -86,6 +87,7 @@ function resultOf(response: Uint8Array, encoding: PageEncoding | undefined): Que
     queryId: output.QueryId,
     columns,
     rows: transcode(rows, columns, { from: output.RowEncoding, to: encoding }),
+    warning: output.Warning,
     nextToken: output.NextToken,
     progressPercentage: ProgressPercentage,
     bytesScanned: CumulativeBytesScanned,

@@ -146,7 +146,7 @@ async function page(call: Call, state: URLSearchParams, statement: Statement): P
     // JDBC's execute() returns as soon as it has columns, and closing the statement cancels it.
     const isUnfinished = updateType !== undefined && !data && found.nextToken !== undefined;
     const { warning = [], ...members } = updateMembers(updateType, found);
-    const warnings = [warning, state.has('types') ? TYPE_WARNING : []].flat();
+    const warnings = [warning, found.warning ?? [], state.has('types') ? TYPE_WARNING : []].flat();
     state.delete('failing');
     state.set('page', found.nextToken ?? '');
     return respond({

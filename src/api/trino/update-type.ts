@@ -13,7 +13,7 @@ const RETURNS_ROWS = 'rows';
 
 /** The first words of a statement, with `?` for names and symbols, and Trino's name for it. */
 const TYPES: readonly (readonly [RegExp, string])[] = [
-  [/^(INSERT|DELETE|UPDATE|COMMENT) .*/, '$1'],
+  [/^(INSERT|MERGE|DELETE|UPDATE|COMMENT) .*/, '$1'],
   [/^(CREATE|DROP) (?:SCHEMA|DATABASE) .*/, '$1 SCHEMA'],
   [/^(CREATE|DROP) (?:OR REPLACE )?(TABLE|VIEW|MATERIALIZED VIEW) .*/, '$1 $2'],
   [/^ALTER (TABLE|VIEW|MATERIALIZED VIEW) .* RENAME TO .*/, 'RENAME $1'],

@@ -9,6 +9,7 @@
  *     a measure             stay         refuse it
  */
 
+import { assert } from '../../base/assert.ts';
 import type { Nanos } from '../../base/brand.ts';
 import { validation } from '../../base/errors.ts';
 import { overlaps } from '../../base/numbers/intervals.ts';
@@ -29,14 +30,13 @@ import {
 import { keepsLabel, keepsMeasureNames, TableMetrics } from '../../promql/api.ts';
 import type {
   AnalysedChange,
-  ColumnId,
   ColumnRef,
   NamedChange,
   Relation,
   ScanColumn,
   TableRef,
 } from '../../query/analyse/api.ts';
-import { literal, mapInputs, walk } from '../../query/analyse/api.ts';
+import { columnsUsedIn, literal } from '../../query/analyse/api.ts';
 import { formatTimestamp } from '../../query/functions/api.ts';
 import type { PlanContext } from '../../query/plan/api.ts';
 import { columnOf, scansOf } from '../../query/plan/api.ts';
@@ -82,8 +82,7 @@ function planCompanions(
 }
 
 function usedColumns({ rows, values }: AnalysedChange): readonly ColumnRef[] {
-  const ids = new Set<ColumnId>();
-  walk(rows, { expression: (each) => each.kind === 'column' && ids.add(each.column) });
+  const ids = columnsUsedIn(rows);
   const read = scansOf(rows)[0]!.columns.filter(({ column }) => ids.has(column.id));
   return [...read.map(({ source }) => source), ...values.map(({ measure }) => measure)];
 }
@@ -199,7 +198,8 @@ const ADDED_COLUMN_FIRST = 2 ** 24;
  * may have it under former names.
  */
 function scanning(table: TableRef, rows: Relation, namesOf: Names): Relation {
-  if (rows.kind !== 'scan') return mapInputs(rows, (input) => scanning(table, input, namesOf));
+  if ('input' in rows) return { ...rows, input: scanning(table, rows.input, namesOf) };
+  assert(rows.kind === 'scan', 'a statement changes the rows of a scan');
   const columns: ScanColumn[] = [];
   const additions = rows.columns.flatMap(({ column, source }) => {
     const [names, { type }] = [namesOf(source), column];

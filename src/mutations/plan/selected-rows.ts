@@ -26,10 +26,10 @@ import {
   textLiterals,
 } from '../../magnetic/api.ts';
 import { contentOf } from '../../operators/api.ts';
-import type { AnalysedChange } from '../../query/analyse/api.ts';
+import { type AnalysedChange, isStaged } from '../../query/analyse/api.ts';
 import { ScannedTable } from '../../query/execute/api.ts';
-import { lowerQuery } from '../../query/lower/api.ts';
-import { columnName, type PlanContext, planQuery } from '../../query/plan/api.ts';
+import { lowerQuery, stagedFile, stagedValue } from '../../query/lower/api.ts';
+import { columnName, type PlanContext, planQuery, type ScanPlan } from '../../query/plan/api.ts';
 import type { CatalogLookup } from '../../query/resolve/api.ts';
 
 export type RowTimes = Pick<RowBounds, 'fromTime' | 'untilTime'>;
@@ -141,10 +141,14 @@ export function selectedRows(
   const changedDimensions = targets.flatMap((each) =>
     each.kind === 'dimension' ? each.dimensionId : [],
   );
+  const staged = new Map(
+    plan.scans.filter(isStaged).map((scan) => [scan.scan, stagedRows(scan, change)]),
+  );
   const selectIn = (object: FileOfRows) => {
     const read = { objects: [object], columns: held, where: request, hasPositions: true } as const;
     const stored = assertDefined(objectsRelation(read), 'a relation');
-    return renderSql(sql, () => `(SELECT ${items.join(', ')} FROM (${stored}))`);
+    const own = `(SELECT ${items.join(', ')} FROM (${stored}))`;
+    return renderSql(sql, (id) => staged.get(id) ?? own);
   };
   const selected: SelectedRows = {
     kind,
@@ -174,6 +178,13 @@ export function selectedRows(
     },
   };
   return selected;
+}
+
+/** Returns the operand of FROM for a scan of the file that has the rows of sub-queries. */
+function stagedRows({ columns }: ScanPlan, { stagedPath }: AnalysedChange): string {
+  const items = columns.map(({ name, source }) => `${stagedValue(source)} AS ${name}`);
+  const file = stagedFile(assertDefined(stagedPath, 'the file of staged rows'));
+  return `(SELECT ${items.join(', ')} FROM ${file})`;
 }
 
 /** Adds a column to a SELECT whose first column has positions in the object. */

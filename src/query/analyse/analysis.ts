@@ -1,4 +1,5 @@
 /** State shared by the whole analysis of one statement: the catalog, column ids and parameters. */
+import type { QualifiedName } from '../parse/ast.ts';
 import { Repetitions } from './complexity.ts';
 import type { SchemaLookup, TrinoSession } from './schema-lookup.ts';
 import type { ArgumentId, Column, ColumnId, CteId, ScanId } from './typed.ts';
@@ -7,6 +8,11 @@ import type { SqlType } from './types.ts';
 export class Analysis {
   /** It is replaced while the query of a view is analysed. */
   lookup: SchemaLookup;
+  /**
+   * The name of the table whose rows the statement changes. It has a lookup of its own, because it
+   * needs other permissions than the tables of sub-queries, and has further columns.
+   */
+  target: { readonly name: QualifiedName; readonly lookup: SchemaLookup } | undefined;
   /** Parameters without a value, with the types that the statement gives them. */
   readonly unbound = new Map<string, SqlType>();
   /** The columns of named queries that refer to columns of an enclosing query. */

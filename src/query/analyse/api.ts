@@ -29,6 +29,7 @@ import {
   defaultRetention,
 } from './statements/definitions.ts';
 import { analyseCreateTableAs, analyseInsert, type Insertion } from './statements/insert.ts';
+import { analyseMerge, countedMerge } from './statements/merge.ts';
 import { storedTypeOf } from './statements/table-columns.ts';
 import { analyseUnload, type Unload } from './statements/unload.ts';
 import { walk } from './tree.ts';
@@ -60,6 +61,7 @@ export {
   noteOn,
 } from './statements/definitions.ts';
 export type { Insertion } from './statements/insert.ts';
+export { isStaged } from './statements/staged-rows.ts';
 export type { TableColumn } from './statements/table-columns.ts';
 export { retentionOf, type TableProperties } from './statements/table-properties.ts';
 export type { Unload } from './statements/unload.ts';
@@ -126,7 +128,7 @@ export type AnalysedStatement =
   | { readonly kind: 'insert'; readonly insertion: Insertion; readonly query: AnalysedQuery }
   | AlteredTable;
 
-/** `targets` resolves the table that a definition or an INSERT changes. */
+/** `targets` resolves the table that the statement changes. */
 export function analyse(
   statement: ast.AnyStatement,
   lookup: SchemaLookup,
@@ -177,8 +179,14 @@ export function analyse(
     case 'delete':
     case 'undelete':
     case 'update': {
-      const rows = query(rowsQuery(statement), lookup, 'table');
-      return { kind: 'change', change: analysedChange(statement, rows, lookup), query: rows };
+      const analysis = changing(statement, lookup, targets);
+      const rows = query(rowsQuery(statement), lookup, 'table', analysis);
+      return { kind: 'change', change: analysedChange(statement, rows, targets), query: rows };
+    }
+    case 'merge': {
+      const analysis = new Analysis(lookup);
+      const { insertion, ...rows } = analyseMerge(statement, targets, analysis);
+      return { kind: 'insert', insertion, query: completed(rows, analysis) };
     }
     case 'undelete-mutation':
     case 'undo-import':
@@ -196,7 +204,7 @@ export function analyse(
     case 'drop-view':
       return viewStatement(statement, lookup);
     case 'explain':
-      return explain(statement, lookup);
+      return explain(statement, lookup, targets);
     case 'unload':
       return unload(statement, lookup);
     default:
@@ -255,8 +263,23 @@ function columnsNamed({ name, at }: ast.Identifier, lookup: SchemaLookup): Analy
   return { kind: 'describe', table: lookUpTable(lookup, schema, name, at) };
 }
 
-function explain({ statement, analyze }: ast.Explain, lookup: SchemaLookup): AnalysedStatement {
-  const analysed = analyse(statement, lookup);
+function changing({ table }: ast.Change, lookup: SchemaLookup, targets: SchemaLookup): Analysis {
+  const analysis = new Analysis(lookup);
+  analysis.target = { name: table, lookup: targets };
+  return analysis;
+}
+
+function explain(
+  { statement, analyze }: ast.Explain,
+  lookup: SchemaLookup,
+  targets: SchemaLookup,
+): AnalysedStatement {
+  if (statement.kind === 'merge') {
+    if (analyze) throw notYet('EXPLAIN ANALYZE of MERGE');
+    const analysis = new Analysis(lookup);
+    return completed(countedMerge(statement, targets, analysis), analysis);
+  }
+  const analysed = analyse(statement, lookup, targets);
   if (analysed.kind === 'named-change') throw notYet(`EXPLAIN of ${analysed.change.kind}`);
   if (analysed.kind !== 'change') return { kind: 'explain', analyze, statement: analysed };
   const { kind } = analysed.change;
@@ -264,7 +287,8 @@ function explain({ statement, analyze }: ast.Explain, lookup: SchemaLookup): Ana
   // No query can read deleted rows.
   if (kind === 'undelete') throw notYet('EXPLAIN of UNDELETE');
   // The number of affected rows is more useful than a plan.
-  return query(countingQuery(statement as ast.Change), lookup, 'client');
+  const change = statement as ast.Change;
+  return query(countingQuery(change), lookup, 'client', changing(change, lookup, targets));
 }
 
 function query(
@@ -274,7 +298,13 @@ function query(
   analysis = new Analysis(lookup),
 ): AnalysedQuery {
   const analysed = analyseQuery(node, { analysis });
-  const { relation, columns } = resultColumns(analysed, destination, analysis, node.at);
+  return completed(resultColumns(analysed, destination, analysis, node.at), analysis);
+}
+
+function completed(
+  { relation, columns }: Pick<AnalysedQuery, 'relation' | 'columns'>,
+  analysis: Analysis,
+): AnalysedQuery {
   const parameters = inferParameters(relation, analysis.unbound);
   const { lastColumn } = analysis;
   return { kind: 'query', relation, columns, lastColumn, parameters };
@@ -366,5 +396,5 @@ function inferParameters(
 export { literal } from './build.ts';
 export { binnedColumn, withInstantBins } from './expressions/bin-grids.ts';
 export type { TableField } from './schema-lookup.ts';
-export { mapInputs, walk } from './tree.ts';
+export { columnsUsedIn } from './tree.ts';
 export type { ColumnId, ScanColumn } from './typed.ts';

@@ -6,7 +6,7 @@
 import { losesDigits } from '../functions/api.ts';
 import type { Position } from '../parse/ast.ts';
 import type { Expression, LiteralValue } from './typed.ts';
-import { DOUBLE, physicalType, type SqlType, sameType } from './types.ts';
+import { BOOLEAN, DOUBLE, physicalType, type SqlType, sameType } from './types.ts';
 
 export function literal(value: LiteralValue, type: SqlType, at?: Position): Expression {
   return { kind: 'literal', type, value, at };
@@ -41,6 +41,14 @@ function coerceLiteral(value: LiteralValue, from: SqlType, to: SqlType): Literal
   if (from.kind === 'integer' && to.kind === 'bigint') return BigInt(Number(value));
   if (from.kind === 'integer' && to.kind === 'double') return Number(value);
   return undefined;
+}
+
+export function not(value: Expression): Expression {
+  return { kind: 'not', type: BOOLEAN, value };
+}
+
+export function isNull(value: Expression): Expression {
+  return { kind: 'is-null', type: BOOLEAN, value };
 }
 
 /** All operands joined by AND in one flat expression, or undefined if there are none. */

@@ -305,15 +305,22 @@ export function columnsMadeIn(root: Relation): Set<ColumnId> {
  * Whether the relation refers to one of the columns or passes it through, including in sub-queries.
  */
 export function refersTo(relation: Relation, matches: (column: ColumnId) => boolean): boolean {
-  const columns: ColumnId[] = [];
+  return [...columnsUsedIn(relation)].some(matches);
+}
+
+/** The columns that a relation refers to or passes through, including in sub-queries. */
+export function columnsUsedIn(relation: Relation): ReadonlySet<ColumnId> {
+  const columns = new Set<ColumnId>();
   walk(relation, {
-    relation: (each) => columns.push(...columnsHandedOn(each)),
+    relation(each) {
+      for (const column of columnsHandedOn(each)) columns.add(column);
+    },
     expression(each) {
-      if (each.kind === 'column') columns.push(each.column);
-      if ('query' in each) columns.push(each.query.column.id);
+      if (each.kind === 'column') columns.add(each.column);
+      if ('query' in each) columns.add(each.query.column.id);
     },
   });
-  return columns.some(matches);
+  return columns;
 }
 
 /** Whether the expression refers to one of the columns, including in sub-queries. */

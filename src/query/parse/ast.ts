@@ -39,7 +39,14 @@ export type * from './ast-leaves.ts';
 
 // --- statements ---
 
-export type Statement = QueryStatement | CatalogStatement | Unload | Change | Undo | Explain;
+export type Statement =
+  | QueryStatement
+  | CatalogStatement
+  | Unload
+  | Change
+  | Merge
+  | Undo
+  | Explain;
 
 export interface QueryStatement extends Node<'query-statement'> {
   readonly query: Query;
@@ -59,11 +66,37 @@ export interface UnloadOption extends Node<'unload-option'> {
 /** Extensions that change rows: DELETE, UNDELETE, and UPDATE, which alone has assignments. */
 export interface Change extends Node<'delete' | 'undelete' | 'update'> {
   readonly table: QualifiedName;
+  readonly alias?: Identifier;
   readonly assignments: readonly Assignment[];
   readonly where: Expression;
   readonly isPermanent: boolean;
   /** Whether the statement ends with RETURNING mutation_id. */
   readonly returnsId: boolean;
+}
+
+/** An extension: MERGE INTO table USING source ON condition, and its WHEN clauses. */
+export interface Merge extends Node<'merge'> {
+  readonly table: QualifiedName;
+  readonly alias?: Identifier;
+  readonly source: Relation;
+  readonly on: Expression;
+  readonly clauses: readonly MergeClause[];
+  readonly returnsId: boolean;
+}
+
+/** INSERT follows WHEN NOT MATCHED, and the others follow WHEN MATCHED. */
+export type MergeClause = (MergeUpdate | Node<'merge-delete'> | MergeInsert) & {
+  /** The condition after AND. */
+  readonly condition: Expression | undefined;
+};
+
+interface MergeUpdate extends Node<'merge-update'> {
+  readonly assignments: readonly Assignment[];
+}
+
+export interface MergeInsert extends Node<'merge-insert'> {
+  readonly columns: readonly Identifier[] | undefined;
+  readonly values: readonly Expression[];
 }
 
 /** Extensions that revert an earlier change: UNDELETE … MUTATION 'id', and UNDO IMPORT 'id'. */

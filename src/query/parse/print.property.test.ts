@@ -318,6 +318,28 @@ const plainStatement = fc.oneof(
     isPermanent: fc.constant(false),
     returnsId: fc.boolean(),
   }),
+  node<Statement>('merge', {
+    table: qualifiedName,
+    alias: identifier,
+    source: trees.relation,
+    on: trees.expression,
+    clauses: list(
+      fc.oneof(
+        node('merge-delete', { condition: maybe(trees.expression) }),
+        node('merge-update', {
+          assignments: list(node('assignment', { column: identifier, value: trees.expression }), 1),
+          condition: maybe(trees.expression),
+        }),
+        node('merge-insert', {
+          columns: maybe(list(identifier, 1)),
+          values: list(trees.expression, 1),
+          condition: maybe(trees.expression),
+        }),
+      ),
+      1,
+    ),
+    returnsId: fc.boolean(),
+  }),
   node<Statement>('undelete-mutation', {
     table: qualifiedName,
     id: string,

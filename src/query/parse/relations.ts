@@ -20,7 +20,7 @@ export function parseFrom(cursor: Cursor): Relation {
   return left;
 }
 
-function parseRelation(cursor: Cursor): Relation {
+export function parseRelation(cursor: Cursor): Relation {
   cursor.enter();
   let left = parseSampled(cursor);
   for (;;) {

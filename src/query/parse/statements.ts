@@ -13,7 +13,8 @@ import type { AnyStatement } from './ast-definitions.ts';
 import type { Cursor } from './cursor.ts';
 import { parseAssignment, parseDefinition, parseReturning } from './definitions.ts';
 import { parseString } from './literals.ts';
-import { parseIdentifier, parseQualifiedName } from './names.ts';
+import { parseMerge } from './merge.ts';
+import { parseAlias, parseIdentifier, parseQualifiedName } from './names.ts';
 import { isQueryWord } from './parentheses.ts';
 import { parseAlterTable, parseCommentOn, parseUndeleteTable } from './table-statements.ts';
 import { rejectUnsupported } from './unsupported.ts';
@@ -51,6 +52,7 @@ function parseExplain(cursor: Cursor): Statement | undefined {
 
 function parseStatement(cursor: Cursor): Statement {
   const { word, at } = cursor.peek();
+  if (word === 'MERGE' && cursor.isWord('INTO', 1)) return parseMerge(cursor);
   if (isQueryWord(cursor) || cursor.isSymbol('(')) {
     return { kind: 'query-statement', query: cursor.query(), at };
   }
@@ -78,8 +80,8 @@ function parseStatement(cursor: Cursor): Statement {
       return parseCommentOn(cursor);
     default:
       throw cursor.error(
-        'SELECT, WITH, VALUES, SHOW, DESCRIBE, UNLOAD, INSERT INTO, DELETE, UNDELETE, UPDATE, ' +
-          'UNDO, CREATE, DROP, ALTER or COMMENT',
+        'SELECT, WITH, VALUES, SHOW, DESCRIBE, UNLOAD, INSERT INTO, MERGE INTO, DELETE, ' +
+          'UNDELETE, UPDATE, UNDO, CREATE, DROP, ALTER or COMMENT',
       );
   }
 }
@@ -206,8 +208,8 @@ function parseUnloadOption(cursor: Cursor): UnloadOption {
 }
 
 /**
- * DELETE FROM table WHERE condition [PERMANENTLY]
- * UNDELETE FROM table {WHERE condition | MUTATION 'id'}
+ * DELETE FROM table [[AS] alias] WHERE condition [PERMANENTLY]
+ * UNDELETE FROM table {[[AS] alias] WHERE condition | MUTATION 'id'}
  */
 function parseDelete(cursor: Cursor, kind: Change['kind']): Statement {
   const { at } = cursor.next();
@@ -217,11 +219,13 @@ function parseDelete(cursor: Cursor, kind: Change['kind']): Statement {
     const id = parseString(cursor);
     return { kind: 'undelete-mutation', table, id, returnsId: parseReturning(cursor), at };
   }
+  const alias = parseAliasBefore('WHERE', cursor);
   const where = parseWhere(cursor);
   const isPermanent = kind === 'delete' && cursor.takeWord('PERMANENTLY');
   return {
     kind,
     table,
+    ...alias,
     assignments: [],
     where,
     isPermanent,
@@ -240,15 +244,23 @@ function parseUndoImport(cursor: Cursor): Statement {
   return { kind: 'undo-import', table, id, returnsId: parseReturning(cursor), at };
 }
 
-/** UPDATE table SET column = expression, … WHERE condition */
+/** UPDATE table [[AS] alias] SET column = expression, … WHERE condition */
 function parseUpdate(cursor: Cursor): Statement {
   const { at } = cursor.next();
   const table = parseQualifiedName(cursor);
+  const alias = parseAliasBefore('SET', cursor);
   cursor.expectWord('SET');
   const assignments = cursor.list(parseAssignment);
   const where = parseWhere(cursor);
   const returnsId = parseReturning(cursor);
-  return { kind: 'update', table, assignments, where, isPermanent: false, returnsId, at };
+  return { kind: 'update', table, ...alias, assignments, where, isPermanent: false, returnsId, at };
+}
+
+/** Words such as SET and PERMANENTLY are not reserved, so an alias is known by what follows it. */
+function parseAliasBefore(word: string, cursor: Cursor): Pick<Change, 'alias'> {
+  const isAlias = cursor.isWord('AS') || (!cursor.isWord(word) && cursor.isWord(word, 1));
+  const alias = isAlias ? parseAlias(cursor) : undefined;
+  return alias ? { alias } : {};
 }
 
 const AFTER_WHERE: ReadonlySet<string> = new Set(['PERMANENTLY', 'RETURNING']);

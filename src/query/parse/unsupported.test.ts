@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { parseStatement } from './api.ts';
 
 test.each([
-  ['merge into a.b USING c ON true', 'MERGE', 'Use INSERT'],
+  ['upsert into a.b VALUES (1)', 'UPSERT', 'Use INSERT'],
   ['TRUNCATE TABLE a.b', 'TRUNCATE', 'DELETE FROM'],
   ['TRUNCATE "a".b', 'TRUNCATE', 'DELETE FROM'],
   ['GRANT SELECT ON a.b TO c', 'GRANT', 'IAM policies'],

@@ -7,7 +7,7 @@ import type { Cursor } from './cursor.ts';
 import { ParseError } from './lexer.ts';
 
 const POLICIES = 'Permissions are IAM policies: see `tessera user --help`.';
-const UPSERT = 'Use INSERT … ON CONFLICT DO UPDATE.';
+const UPSERT = 'Use INSERT … ON CONFLICT DO UPDATE, or MERGE.';
 const NO_INDEXES =
   'Tables are indexed by time, dimensions and measure name automatically. With pandas.to_sql, ' +
   'pass index=False.';
@@ -17,7 +17,7 @@ const NO_MAINTENANCE = 'Compaction and statistics are automatic.';
 
 /** The first words of a statement, and the advice. The first group of a pattern is its name. */
 const STATEMENTS: readonly (readonly [RegExp, string])[] = [
-  [/^(MERGE|UPSERT|REPLACE) INTO /, UPSERT],
+  [/^(UPSERT|REPLACE) INTO /, UPSERT],
   [/^(INSERT OVERWRITE|INSERT OR REPLACE) /, UPSERT],
   [/^(TRUNCATE) \w/, 'Use DELETE FROM database.table WHERE true.'],
   [/^(GRANT|REVOKE|DENY) \w/, POLICIES],

@@ -22,6 +22,11 @@ export {
   scansOf,
 } from './scan-plan.ts';
 export {
+  stageSubqueries,
+  timeBoundsOf,
+  withTimeBounds,
+} from './staged-subqueries.ts';
+export {
   type Cut,
   cutsOf,
   type KeyInterval,

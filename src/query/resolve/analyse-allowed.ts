@@ -7,6 +7,8 @@
  *     DELETE FROM a.b …        Select and DeleteRecords of a.b, also to EXPLAIN or UNDELETE it
  *     UNDO IMPORT … FROM a.b   the same
  *     UPDATE a.b …             Select and UpdateRecords of a.b, also to EXPLAIN it
+ *     MERGE INTO a.b …         Select of a.b, and what each of its clauses needs as a statement
+ *     sub-queries of these     Select of their tables, like the source of a MERGE
  *     ALTER TABLE … DROP …     DeleteRecords
  *     … SET DATA TYPE          Select, UpdateRecords and UpdateTable
  *     COMMENT ON, ALTER TABLE  UpdateTable; to rename a table CreateTable for the new name, too
@@ -50,7 +52,6 @@ export function analysed(
     schema,
     // A view has the same meaning for all of its readers.
     session: inner.kind === 'create-view' ? undefined : session,
-    hasLoads: inner.kind === 'delete' || inner.kind === 'undelete',
     viewsAs: viewModeOf(inner),
   });
   if (inner.kind === 'show-databases') lookup.use('timestream:ListDatabases', '*');
@@ -83,6 +84,8 @@ export function analysed(
 
 function viewModeOf(statement: AnyStatement) {
   if (statement.kind === 'create-view' && statement.isMaterialized) return 'result';
+  // The table of a statement with a condition has a lookup of its own (target-lookup.ts).
+  if ('where' in statement) return 'query';
   return statement.kind in CHANGE_ACTIONS ? 'stored' : 'query';
 }
 
@@ -161,11 +164,8 @@ function actionsOf({ kind }: AnyStatement): readonly Action[] {
       return ['timestream:ListMeasures'];
     case 'unload':
       return ['timestream:Select', 'timestream:Unload'];
-    case 'delete':
-    case 'undelete':
     case 'undelete-mutation':
     case 'undo-import':
-    case 'update':
       return ['timestream:Select', `timestream:${CHANGE_ACTIONS[kind]}`];
     case 'set-data-type':
       return ['timestream:Select', 'timestream:UpdateRecords', 'timestream:UpdateTable'];

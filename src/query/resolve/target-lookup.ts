@@ -1,6 +1,6 @@
 /**
- * Authorizes and resolves the database or table that a definition or an INSERT changes. It needs
- * other permissions than the tables that the statement reads, and usually cannot be a view.
+ * Authorizes and resolves the database or table that a statement changes. It needs other
+ * permissions than the tables that the statement reads, and usually cannot be a view.
  */
 import { type Action, databaseResource } from '../../base/caller.ts';
 import { validation } from '../../base/errors.ts';
@@ -20,7 +20,18 @@ const ACTIONS: Readonly<Partial<Record<AnyStatement['kind'], readonly Action[]>>
   'set-properties': ['timestream:UpdateTable'],
   'add-column': ['timestream:UpdateTable'],
   insert: ['timestream:WriteRecords'],
+  merge: ['timestream:Select'],
+  delete: ['timestream:Select', 'timestream:DeleteRecords'],
+  undelete: ['timestream:Select', 'timestream:DeleteRecords'],
+  update: ['timestream:Select', 'timestream:UpdateRecords'],
 };
+
+/** The actions of the clauses of MERGE, as policies and the log name them. */
+export const MERGE_ACTIONS = {
+  'merge-insert': 'WriteRecords',
+  'merge-update': 'UpdateRecords',
+  'merge-delete': 'DeleteRecords',
+} as const;
 
 /**
  * Returns undefined for other statements. The permissions, which include `more`, are recorded in
@@ -36,10 +47,22 @@ export function targetLookup(
   const actions = [...more, ...own];
   if (statement.kind === 'insert' && statement.onConflict?.assignments)
     actions.push('timestream:UpdateRecords');
+  const clauses = statement.kind === 'merge' ? statement.clauses : [];
+  for (const kind of new Set(clauses.map((clause) => clause.kind)))
+    actions.push(`timestream:${MERGE_ACTIONS[kind]}`);
   if ('isConditional' in statement && 'database' in statement) {
     for (const action of actions) lookup.use(action, databaseResource(databaseNameOf(statement)));
   }
   const writer: Reader = { require: (action, resource) => lookup.use(action, resource) };
+  // These statements can also change the stored rows of a materialized view.
+  if ('isPermanent' in statement) {
+    const hasLoads = statement.kind !== 'update';
+    return new CatalogLookup(lookup.state, writer, {
+      actions,
+      hasLoads,
+      viewsAs: 'stored',
+    });
+  }
   const targets = new CatalogLookup(lookup.state, writer, { actions });
   return {
     database: (name) => lookup.database(name),

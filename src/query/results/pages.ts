@@ -27,6 +27,8 @@ export interface EncodedPage {
   readonly readings?: readonly Reading[];
   /** Files of an UNLOAD that have been finished since the page before (result-files.ts). */
   readonly files?: { readonly finished: readonly ResultFile[]; readonly isComplete: boolean };
+  /** What the client should know about the outcome. Only the Trino protocol can carry it. */
+  readonly warning?: string;
   /** The size of an UNLOAD's output. Set on its result page. */
   readonly unloaded?: UnloadedSize;
   /**

@@ -54,21 +54,27 @@ export async function runInsert(
   return { ...(await inTransaction(deps, insert, { operations, resource }, work)), equalRows };
 }
 
-function appendToTable(
+export function appendToTable(
   { insertion, lookup, readAt }: PreparedInsert,
   transaction: Transaction,
   { catalog, keepsDeleted }: ChangeDeps,
 ): Promise<AppendedRows> {
-  const { onConflict, readsStored } = insertion;
+  const { onConflict, readsStored, merge } = insertion;
   const isUpsert = onConflict === 'replace';
   if (onConflict !== undefined) catalog.compatibility.require('upserts');
-  if (isUpsert && !keepsDeleted)
-    throw validation('ON CONFLICT DO UPDATE needs --keep-deleted above 0, for a rollback.');
+  if (isUpsert && !keepsDeleted) {
+    const what = merge ? 'WHEN MATCHED' : 'ON CONFLICT DO UPDATE';
+    throw validation(`${what} needs --keep-deleted above 0, for a rollback.`);
+  }
   const planned = lookup.entry(insertion.table);
   const table = planned && catalog.tableById(planned.id);
   if (table === undefined) throw tableGone();
   const read = { position: readAt, lastUpsert: lastUpsertOf(lookup.state.inserts, table.id) };
-  return transaction.append(table, { isUpsert, ...(readsStored && { read }) });
+  return transaction.append(table, {
+    isUpsert,
+    countsEqualRows: merge !== undefined,
+    ...(readsStored && { read }),
+  });
 }
 
 /** Resolves with undefined if the table exists and the statement has IF NOT EXISTS. */
@@ -86,6 +92,19 @@ async function appendToNewTable(
   // Another statement may have taken the name after the table was staged.
   if (rows === undefined) await transaction.abort();
   return rows;
+}
+
+/** Returns undefined unless a statement that says nothing about conflicts has left out rows. */
+export function equalRowsWarning({ onConflict }: Insertion, count: number): string | undefined {
+  if (count === 0 || onConflict !== undefined) return undefined;
+  const what =
+    count === 1
+      ? '1 row was left out, because it equals'
+      : `${count} rows were left out, because each equals`;
+  return (
+    `${what} a stored row or another row of the statement. To keep all rows, set the table ` +
+    'property append_only, or declare a PRIMARY KEY that tells them apart.'
+  );
 }
 
 function equalRowsError(count: number): ServiceError {

@@ -4,10 +4,13 @@
  */
 import { tableResource } from '../../base/caller.ts';
 import type { Mutation } from '../../mutations/api.ts';
+import type { AnalysedChange } from '../../query/analyse/api.ts';
 import { CHANGE_ACTIONS } from '../../query/execute/api.ts';
 import type { Committed } from '../../transactions/api.ts';
+import type { RowBatches } from '../change-pages.ts';
 import type { ChangeDeps, StatementRun } from '../sent-statement.ts';
 import { inTransaction } from '../sent-statement.ts';
+import type { StagedFile } from './staged-file.ts';
 
 /** Resolves when the change is durable and visible on all members. */
 export function runMutation(
@@ -20,4 +23,23 @@ export function runMutation(
   return inTransaction(deps, run, { operations, resource }, async (transaction) =>
     transaction.changeRows(mutation, run.request.queueMsMax),
   );
+}
+
+/** Runs the sub-queries of a statement into a file, and then the statement, which reads that. */
+export async function runWithSubqueries(
+  change: AnalysedChange,
+  { file, batches }: { readonly file: StagedFile; readonly batches: RowBatches },
+  run: StatementRun & { readonly signal: AbortSignal },
+  deps: ChangeDeps,
+): Promise<Committed> {
+  const operations = [CHANGE_ACTIONS[change.kind]];
+  const resource = tableResource(change.table);
+  try {
+    return await inTransaction(deps, run, { operations, resource }, async (transaction) => {
+      await file.write(batches);
+      transaction.changeRows(await file.plan(change, run.signal), run.request.queueMsMax);
+    });
+  } finally {
+    await file.remove();
+  }
 }

@@ -35,6 +35,7 @@ export interface QueryPage {
   readonly nextPage: number | undefined;
   /** The share of the rows that has been read, 0 … 1. */
   readonly progress: number;
+  readonly warning?: string | undefined;
   /** To be called when the rows have been sent. Otherwise the garbage collector frees them. */
   readonly release?: () => void;
 }
@@ -57,7 +58,10 @@ const NO_ROWS = new Uint8Array(0);
 export interface RunFacts {
   readonly queryId: string;
   readonly columns: readonly ResultColumn[];
-  /** The statement. A call with a token must have the same statement and principal. */
+  /**
+   * The statement, or the beginning of a very long one. A call with a token must have the same
+   * principal, and the same statement if it has one.
+   */
   readonly sql: string;
   readonly principal: string;
   readonly accountId: string;
@@ -238,6 +242,7 @@ export class QueryRun {
       rows: transcode(page.rows, this.facts.columns, { from: made.encoding, to: encoding }),
       nextPage: page.last ? undefined : number + 1,
       progress: page.progress,
+      warning: page.warning,
       release: () => {
         if (isReleased) return;
         isReleased = true;

@@ -11,7 +11,7 @@
 
 import type { Caller } from '../../base/caller.ts';
 import { validation } from '../../base/errors.ts';
-import { QUERY_CALL_WAIT_MS_MIN } from '../../base/limits/query.ts';
+import { QUERY_CALL_WAIT_MS_MIN, QUERY_STRING_BYTES_MAX } from '../../base/limits/query.ts';
 import { UNLOAD_CALL_WAIT_MS_MAX } from '../../base/limits/unload.ts';
 import { nowNanos } from '../../host/clock.ts';
 import { randomId } from '../../host/random-id.ts';
@@ -250,7 +250,7 @@ class Queries implements LocalQueryService {
     const read = found.kind === 'query' ? found : undefined;
     const facts = {
       queryId,
-      sql,
+      sql: keptText(sql),
       principal,
       accountId,
       uses: found.kind === 'other' ? found.lookup.uses : found.uses,
@@ -305,6 +305,7 @@ class Queries implements LocalQueryService {
       columns,
       bytesScanned,
       rows: page.rows,
+      warning: page.warning,
       ...(page.release && { release: page.release }),
       nextToken:
         nextPage === undefined ? undefined : this.#tokens.issue({ queryId, page: nextPage }),
@@ -324,6 +325,17 @@ class Queries implements LocalQueryService {
 function progressBeforeEnd(progress: number): number {
   return Math.min(99.9, Math.floor(progress * 1000) / 10);
 }
+
+/**
+ * Runs are kept long after their end, so only the beginning of a statement is kept if it is longer
+ * than the Query API allows. It is copied, because a substring would keep the whole text in memory.
+ */
+function keptText(sql: string): string {
+  if (sql.length <= QUERY_STRING_BYTES_MAX) return sql;
+  return `${Buffer.from(sql.slice(0, KEPT_CHARS)).toString()}…`;
+}
+
+const KEPT_CHARS = 10_000;
 
 interface RunPage {
   readonly run: QueryRun;

@@ -12,7 +12,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { shardLogName } from '../../../src/server/storage/data-directory.ts';
 import { JetStreamLogs } from '../../../src/substrate/wal/api.ts';
 import { signedHeaders } from '../../support/clients/sign.ts';
-import { trinoHeaders } from '../../support/clients/trino-call.ts';
+import { trinoCall, trinoHeaders } from '../../support/clients/trino-call.ts';
 import { CLUSTER_ZONES } from '../../support/servers/cluster.ts';
 import { metric } from '../../support/servers/metric.ts';
 import type { Tessera } from '../../support/servers/tessera.ts';
@@ -136,6 +136,24 @@ describe('members of a cluster', () => {
     await vi.waitFor(async () =>
       expect(await page(a, left)).toMatchObject({ error: { errorName: 'USER_CANCELED' } }),
     );
+  });
+
+  it('pass on the warnings and the long statements of Trino clients', async () => {
+    const [a, b] = CLUSTER_ZONES.map((zone) => cluster.member(zone));
+    if (!a || !b) throw new Error('two members');
+    const headers = trinoHeaders(a);
+    await trinoCall(a, 'CREATE TABLE iot.sales (time timestamp, article varchar, price double)');
+    const rows = Array(10_000).fill("(TIMESTAMP '2025-03-02 09:15:00', 'coffee', 2.5)");
+    const body = `INSERT INTO iot.sales VALUES ${rows}`;
+    const begun = await fetch(`${a.url}/v1/statement`, { method: 'POST', headers, body });
+    let page = (await begun.json()) as { nextUri?: string };
+    while (page.nextUri !== undefined) {
+      const url = `${b.url}/v1/statement${new URL(page.nextUri).search}`;
+      page = (await (await fetch(url, { headers })).json()) as typeof page;
+    }
+    const message = expect.stringContaining('9999 rows were left out');
+    expect(page).toMatchObject({ updateCount: 1, warnings: [{ message }] });
+    await trinoCall(a, 'DROP TABLE iot.sales');
   });
 
   it('list the rejections counted by every member', async () => {

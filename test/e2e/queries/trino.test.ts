@@ -332,3 +332,20 @@ describe('a session', () => {
     expect((await run(immediate)).rows).toEqual([['a!']]);
   });
 });
+
+test('an INSERT warns of the equal rows that it leaves out', async () => {
+  await call('CREATE TABLE sales (time timestamp, article varchar, price double)');
+  const sale = "(TIMESTAMP '2025-03-02 09:15:00', 'coffee', 2.5)";
+  const insert = `INSERT INTO sales VALUES ${sale}, ${sale}, ${sale}`;
+  const warned = (start: string) => [
+    { message: expect.stringMatching(`^${start} left out.*append_only.*PRIMARY KEY`) },
+  ];
+  expect(await call(insert)).toMatchObject({ updateCount: 1, warnings: warned('2 rows were') });
+  const returning = await call(`INSERT INTO sales VALUES ${sale} RETURNING mutation_id`);
+  expect(returning.warnings).toMatchObject(warned('1 row was'));
+  expect((await call(`${insert} ON CONFLICT DO NOTHING`)).warnings).toEqual([]);
+
+  await call('ALTER TABLE sales SET PROPERTIES append_only = true');
+  expect(await call(insert)).toMatchObject({ updateCount: 3, warnings: [] });
+  await call('DROP TABLE sales');
+});

@@ -350,6 +350,36 @@ const cases: Readonly<Record<string, () => Case>> = {
       [SELECT, ['timestream:DeleteRecords', MOTORS]],
       { elsewhere: INVALID },
     ),
+  'DELETE by a sub-query': () =>
+    onQuery(
+      asking('DELETE FROM plant.motors WHERE time IN (SELECT time FROM plant.hourly WHERE false)'),
+      [
+        SELECT,
+        ['timestream:DeleteRecords', MOTORS],
+        ['timestream:Select', `${DATABASE}/table/hourly`],
+      ],
+      { elsewhere: INVALID },
+    ),
+  ...Object.fromEntries(
+    Object.entries({
+      WriteRecords: 'NOT MATCHED THEN INSERT (time) VALUES (s.time)',
+      UpdateRecords: 'MATCHED THEN UPDATE SET measure_value::double = 1',
+      DeleteRecords: 'MATCHED THEN DELETE',
+    }).map(([action, clause]) => [
+      `MERGE with ${action}`,
+      () =>
+        onQuery(
+          asking(`MERGE INTO plant.motors t USING (SELECT time FROM plant.hourly WHERE false) s
+            ON t.time = s.time AND t.host = 'a' WHEN ${clause}`),
+          [
+            SELECT,
+            [`timestream:${action}`, MOTORS],
+            ['timestream:Select', `${DATABASE}/table/hourly`],
+          ],
+          { elsewhere: INVALID },
+        ),
+    ]),
+  ),
   UPDATE: () =>
     onQuery(
       asking('UPDATE plant.motors SET measure_value::double = 1 WHERE false'),

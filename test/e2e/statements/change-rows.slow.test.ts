@@ -181,10 +181,6 @@ test.each([
   ['DELETE FROM labs.nowhere WHERE true', /Table labs.nowhere does not exist/],
   ['DELETE FROM labs.loads WHERE host', /WHERE clause must evaluate to a boolean/],
   ['DELETE FROM labs.loads WHERE 1 / (length(host) - 2) = 1', /[Dd]ivision by zero/],
-  [
-    'DELETE FROM labs.loads WHERE host IN (SELECT host FROM labs.loads)',
-    /DELETE cannot contain a sub-query/,
-  ],
   ['UPDATE labs.loads SET time = now() WHERE true', /but not 'time'/],
   ['UPDATE labs.loads SET measure_value::bigint = 0.5 WHERE true', /types don't match/],
   [

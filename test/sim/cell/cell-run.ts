@@ -21,6 +21,7 @@ import type { BugName } from './injected-bugs.ts';
 import { InsertedTable } from './inserted-table.ts';
 import { LateTable } from './late-table.ts';
 import { MarkedTable } from './marked-table.ts';
+import { MergedTable } from './merged-table.ts';
 import { MutationWorkload } from './mutation-workload.ts';
 import { RepairedTable } from './repaired-table.ts';
 import { RestoredTable } from './restored-table.ts';
@@ -61,6 +62,8 @@ export interface CellReport {
   /** Rows of INSERT statements that were compared. */
   readonly markerChanges: number;
   readonly insertedRows: number;
+  /** MERGE statements that were acknowledged. */
+  readonly merges: number;
   readonly repairs: number;
   /** Requests with late rows for several tiles. */
   readonly lateRequests: number;
@@ -80,6 +83,8 @@ export interface CellRunOptions {
   readonly scales?: boolean | undefined;
   /** Whether clients create tables, insert rows, and change types and dimensions with SQL. */
   readonly inserts?: boolean | undefined;
+  /** Whether a client uses MERGE, and sub-queries in UPDATE and DELETE. */
+  readonly merges?: boolean | undefined;
   /** Whether agents send late rows for several tiles at once. */
   readonly writesLate?: boolean | undefined;
   /** Whether clients compete for the rows of tables: of all kinds, or of those listed. */
@@ -124,6 +129,7 @@ class CellRun {
   /** Absent with an injected bug, where no tiles are offloaded. */
   readonly #archived: ArchivedTable | undefined;
   readonly #inserted: InsertedTable | undefined;
+  readonly #merged: MergedTable | undefined;
   readonly #marked: MarkedTable | undefined;
   readonly #repaired: RepairedTable | undefined;
   readonly #late: LateTable | undefined;
@@ -146,6 +152,7 @@ class CellRun {
     this.#restored = new RestoredTable(sdk, ground, TABLE.TableName);
     this.#archived = options.bug === undefined ? new ArchivedTable(sdk) : undefined;
     this.#inserted = options.inserts ? new InsertedTable(sdk) : undefined;
+    this.#merged = options.merges ? new MergedTable(sdk) : undefined;
     this.#marked = options.inserts ? new MarkedTable(sdk) : undefined;
     this.#repaired = options.inserts ? new RepairedTable(sdk) : undefined;
     this.#late = options.writesLate ? new LateTable(sdk) : undefined;
@@ -169,6 +176,7 @@ class CellRun {
       ...always,
       this.#archived,
       this.#inserted,
+      this.#merged,
       this.#repaired,
       this.#marked,
       this.#late,
@@ -231,6 +239,7 @@ class CellRun {
       manifests: this.#auditor.manifests.size,
       markerChanges: this.#marked?.changes ?? 0,
       insertedRows: this.#inserted?.rowsCompared ?? 0,
+      merges: this.#merged?.moves.acknowledged ?? 0,
       repairs: this.#repaired?.repairs ?? 0,
       lateRequests: this.#late?.requests ?? 0,
       concurrent: this.#concurrent?.counts ?? {},
@@ -251,6 +260,7 @@ class CellRun {
     await this.#within(this.#restored.check());
     if (this.#archived) await this.#within(this.#archived.check());
     if (this.#inserted) await this.#within(this.#inserted.check());
+    if (this.#merged) await this.#within(this.#merged.check());
     if (this.#marked) await this.#within(this.#marked.check());
     if (this.#repaired) await this.#within(this.#repaired.check());
     if (this.#late) await this.#within(this.#late.check());
@@ -325,6 +335,7 @@ class CellRun {
       ...(this.#options.bug === undefined ? [() => this.#restored.act()] : []),
       ...(archived ? [() => archived.act()] : []),
       ...(inserted && this.#random.integer(2) === 0 ? [() => inserted.act()] : []),
+      ...(this.#merged ? [() => this.#merged!.act()] : []),
       ...(this.#marked ? [() => this.#marked!.act()] : []),
       ...(repaired ? [() => repaired.act()] : []),
       ...(this.#late ? [() => this.#late!.act()] : []),

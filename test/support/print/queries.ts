@@ -134,7 +134,7 @@ function printGroupingSet(keys: readonly Expression[]): string {
   return keys.length === 1 ? expressions.list(keys) : `(${expressions.list(keys)})`;
 }
 
-function printRelation(relation: Relation): string {
+export function printRelation(relation: Relation): string {
   switch (relation.kind) {
     case 'table':
       return printQualifiedName(relation.name);

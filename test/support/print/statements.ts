@@ -1,14 +1,17 @@
 /** Prints a statement as SQL in one canonical spelling, to test the parser. */
 import { assertNever } from '../../../src/base/assert.ts';
 import type {
+  Assignment,
   Change,
   LikePattern,
+  Merge,
+  MergeClause,
   Statement,
   Undo,
   UnloadOption,
 } from '../../../src/query/parse/ast.ts';
-import { printExpression, printQuery } from './queries.ts';
-import { printIdentifier, printQualifiedName, printString } from './words.ts';
+import { printExpression, printQuery, printRelation } from './queries.ts';
+import { printColumns, printIdentifier, printQualifiedName, printString } from './words.ts';
 
 export function printStatement(statement: Statement): string {
   switch (statement.kind) {
@@ -57,6 +60,8 @@ export function printStatement(statement: Statement): string {
     case 'undelete-mutation':
     case 'undo-import':
       return `${printMutation(statement)}${statement.returnsId ? ' RETURNING mutation_id' : ''}`;
+    case 'merge':
+      return `${printMerge(statement)}${statement.returnsId ? ' RETURNING mutation_id' : ''}`;
     case 'drop-measure':
       return `ALTER TABLE ${printQualifiedName(statement.table)} DROP MEASURE ${printIdentifier(statement.measure)}`;
     case 'rename-table':
@@ -96,12 +101,34 @@ function printMutation(statement: Change | Undo): string {
   const { kind, assignments, isPermanent } = statement;
   const where = `WHERE ${printExpression(statement.where)}`;
   if (kind !== 'update') {
-    return `${kind.toUpperCase()} FROM ${table} ${where}${isPermanent ? ' PERMANENTLY' : ''}`;
+    return `${kind.toUpperCase()} FROM ${printTarget(statement)} ${where}${isPermanent ? ' PERMANENTLY' : ''}`;
   }
-  const list = assignments.map(({ column, value }) => {
-    return `${printIdentifier(column)} = ${printExpression(value)}`;
-  });
-  return `UPDATE ${table} SET ${list.join(', ')} ${where}`;
+  return `UPDATE ${printTarget(statement)} SET ${printAssignments(assignments)} ${where}`;
+}
+
+function printTarget({ table, alias }: Change | Merge): string {
+  return `${printQualifiedName(table)}${alias ? ` AS ${printIdentifier(alias)}` : ''}`;
+}
+
+function printAssignments(assignments: readonly Assignment[]): string {
+  return assignments
+    .map(({ column, value }) => `${printIdentifier(column)} = ${printExpression(value)}`)
+    .join(', ');
+}
+
+function printMerge(statement: Merge): string {
+  const { source, on, clauses } = statement;
+  const joined = `USING ${printRelation(source)} ON ${printExpression(on)}`;
+  return `MERGE INTO ${printTarget(statement)} ${joined} ${clauses.map(printClause).join(' ')}`;
+}
+
+function printClause(clause: MergeClause): string {
+  const then = `${clause.condition ? ` AND ${printExpression(clause.condition)}` : ''} THEN`;
+  if (clause.kind === 'merge-delete') return `WHEN MATCHED${then} DELETE`;
+  if (clause.kind === 'merge-update')
+    return `WHEN MATCHED${then} UPDATE SET ${printAssignments(clause.assignments)}`;
+  const values = clause.values.map(printExpression).join(', ');
+  return `WHEN NOT MATCHED${then} INSERT${printColumns(clause.columns ?? [])} VALUES (${values})`;
 }
 
 function printOption({ name, value }: UnloadOption): string {

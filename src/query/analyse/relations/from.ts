@@ -12,7 +12,7 @@ import type { AnalysedRelation, Environment, NamedQueryScope, QueryScope } from 
 import { analysisError, notYet } from '../errors.ts';
 import { functionCall } from '../expressions/calls.ts';
 import { analyseCondition, analyseExpression } from '../expressions/expression.ts';
-import type { SchemaLookup, TableRef } from '../schema-lookup.ts';
+import type { SchemaLookup, TableRef, TableSchema } from '../schema-lookup.ts';
 import { type Field, type Scope, sameName } from '../scope.ts';
 import type {
   Column,
@@ -112,8 +112,10 @@ export function tableReference(
   const location = requireTableName(name, analysis.lookup);
   const { database, table } = location;
   const qualifier = parts.length === 1 ? [database, table] : parts;
-  const view = analysis.lookup.view?.(database, table, where);
-  if (view === undefined) return tableScan(location, qualifier, name, query);
+  const lookup = name === analysis.target?.name ? analysis.target.lookup : analysis.lookup;
+  const view = lookup.view?.(database, table, where);
+  if (view === undefined)
+    return tableScan(lookUpTable(lookup, database, table, name.at), qualifier, query);
   const outer = analysis.lookup;
   analysis.lookup = view.lookup ?? outer;
   try {
@@ -192,12 +194,10 @@ function namedQueryScan(named: NamedQueryScope, { analysis }: QueryScope): Analy
 }
 
 function tableScan(
-  { database, table }: TableRef,
+  schema: TableSchema,
   qualifier: readonly string[],
-  { at }: ast.QualifiedName,
   { analysis }: QueryScope,
 ): AnalysedRelation {
-  const schema = lookUpTable(analysis.lookup, database, table, at);
   const columns: ScanColumn[] = [];
   const additions: ComputedColumn[] = [];
   const fields = schema.columns.map((shown): Field => {
@@ -252,6 +252,12 @@ export function lookUpTable(
 export function unknownDatabase(database: string, identifier: string, at: ast.Position) {
   const text = `Requested database '${database}' not found for identifier '${identifier}'`;
   return new ServiceError('ValidationException', `${text} at line ${at.line}:${at.column}`);
+}
+
+/** The table that a statement changes, under its alias if it has one. */
+export function targetRelation({ table, alias }: ast.Change | ast.Merge): ast.Relation {
+  const relation = { kind: 'table', name: table, at: table.at } as const;
+  return alias ? { kind: 'aliased', relation, alias, columns: [], at: table.at } : relation;
 }
 
 function aliased(node: ast.Aliased, context: FromContext): AnalysedRelation {

@@ -6,7 +6,8 @@
  *     EXPLAIN DELETE FROM db.t WHERE x > 1      ──► SELECT count(*) AS rows FROM db.t WHERE x > 1
  *
  * All three are analysed as queries, so a condition has the same meaning and the same error
- * messages as in a SELECT.
+ * messages as in a SELECT. Sub-queries stay in the tree until plan/staged-subqueries.ts replaces
+ * them.
  */
 
 import { withListAdvice } from '../../../base/time/time-names.ts';
@@ -17,9 +18,10 @@ import { analysisError } from '../errors.ts';
 import { canCoerce } from '../expressions/coercion.ts';
 import { StoredNumbers } from '../expressions/exact-numbers.ts';
 import { checkMutationCondition } from '../expressions/long-conditions.ts';
+import { targetRelation } from '../relations/from.ts';
 import type { ColumnRef, SchemaLookup, TableRef, TableSchema } from '../schema-lookup.ts';
 import { sameName } from '../scope.ts';
-import { anyWithin, expressionsOf, isVolatileCall, subqueryOf, walk } from '../tree.ts';
+import { isVolatileCall, usesAny, walkExpression } from '../tree.ts';
 import type { Column, ColumnId, ComputedColumn, Expression, Relation } from '../typed.ts';
 import { displayType } from '../types.ts';
 
@@ -35,6 +37,8 @@ export interface AnalysedChange {
   readonly values: readonly NewValue[];
   /** The highest column id in use. */
   readonly lastColumn: ColumnId;
+  /** The file that the staged scans in `rows` read (staged-rows.ts), once it has been written. */
+  readonly stagedPath?: string;
 }
 
 /** A statement that selects its rows by an id or a name instead of a condition. */
@@ -126,15 +130,11 @@ export function analysedChange(
   return { ...change, rows: { kind: 'extend', input: rows, additions }, values, lastColumn };
 }
 
-/** Returns the scan below the condition. Sub-queries and aggregates would need other rows. */
+/** Returns the scan below the condition. Aggregates would need other rows. */
 function checkedScan(rows: Relation, { kind, at }: ast.Change) {
   const name = kind.toUpperCase();
   let relation = rows;
   for (;;) {
-    const expressions = expressionsOf(relation);
-    if (expressions.some((one) => anyWithin(one, (each) => subqueryOf(each) !== undefined))) {
-      throw analysisError(at, `${name} cannot contain a sub-query`);
-    }
     if (relation.kind === 'filter') checkMutationCondition(relation.condition, name, at);
     if (relation.kind === 'scan') return relation;
     if (relation.kind === 'aggregate' || relation.kind === 'window') {
@@ -175,25 +175,38 @@ function checkDimensions(
   if (dimensions.length < values.length) {
     throw analysisError(at, 'UPDATE can set either measures or dimensions. Use two statements');
   }
-  const perRow = new Set<ColumnId>();
-  const varies = (each: Expression): boolean =>
-    (each.kind === 'column' && perRow.has(each.column)) || isVolatileCall(each);
-  walk(query.relation, {
-    relation(each) {
-      for (const { column, source } of each.kind === 'scan' ? each.columns : []) {
-        if (source.kind !== 'dimension' && source.kind !== 'measure_name') perRow.add(column.id);
-      }
-      for (const { column, expression } of each.kind === 'extend' ? each.additions : []) {
-        if (anyWithin(expression, varies)) perRow.add(column.id);
-      }
-    },
-  });
+  const perRow = columnsPerRow(query.relation);
   if (!query.columns.some(({ column }) => perRow.has(column.id))) return;
   const advice = 'Select the rows for each value with WHERE';
   throw analysisError(
     at,
     `A new dimension value can depend only on dimensions and measure_name. ${advice}`,
   );
+}
+
+/** Returns the columns whose values may differ between the rows of a series. */
+function columnsPerRow(rows: Relation): Set<ColumnId> {
+  if (rows.kind === 'scan') {
+    const own = rows.columns.filter(
+      ({ source }) => source.kind !== 'dimension' && source.kind !== 'measure_name',
+    );
+    return new Set(own.map(({ column }) => column.id));
+  }
+  const perRow = 'input' in rows ? columnsPerRow(rows.input) : new Set<ColumnId>();
+  for (const { column, expression } of rows.kind === 'extend' ? rows.additions : []) {
+    if (usesAny(expression, perRow) || isVolatile(expression)) perRow.add(column.id);
+  }
+  return perRow;
+}
+
+function isVolatile(expression: Expression): boolean {
+  let isFound = false;
+  walkExpression(expression, {
+    expression(each) {
+      isFound ||= isVolatileCall(each);
+    },
+  });
+  return isFound;
 }
 
 function checkOnce({ assignments }: ast.Change, values: readonly NewValue[]): void {
@@ -205,14 +218,15 @@ function checkOnce({ assignments }: ast.Change, values: readonly NewValue[]): vo
 }
 
 function queryOf(
-  { table, where, at }: ast.Change,
+  statement: ast.Change,
   items: readonly Pick<ast.SelectExpression, 'value' | 'alias'>[],
 ): ast.Query {
+  const { where, at } = statement;
   const body: ast.Select = {
     kind: 'select',
     distinct: false,
     items: items.map((item) => ({ kind: 'select-expression', ...item, at })),
-    from: { kind: 'table', name: table, at: table.at },
+    from: targetRelation(statement),
     where,
     groupBy: undefined,
     having: undefined,

@@ -14,10 +14,11 @@ import type { Analysis } from '../analysis.ts';
 import { analysisError } from '../errors.ts';
 import { canCoerce } from '../expressions/coercion.ts';
 import { StoredNumbers, wholeNumber } from '../expressions/exact-numbers.ts';
-import type { SchemaLookup, TableRef } from '../schema-lookup.ts';
+import type { SchemaLookup, TableRef, TableSchema } from '../schema-lookup.ts';
 import { type Field, sameName } from '../scope.ts';
-import type { ColumnId, ComputedColumn, Relation } from '../typed.ts';
+import type { ColumnId, ComputedColumn, Expression, Relation } from '../typed.ts';
 import { displayType, type ResultColumn } from '../types.ts';
+import type { AnalysedChange } from './change.ts';
 import { sortedForTable } from './copy-order.ts';
 import { existingTable, type NewTable, newTable } from './definitions.ts';
 import { BUILT_IN_COLUMNS, type TableColumn } from './table-columns.ts';
@@ -33,13 +34,30 @@ export interface Insertion {
   readonly onConflict?: 'skip' | 'replace';
   /** Whether the new rows are computed from those that they replace. */
   readonly readsStored?: boolean;
+  readonly merge?: Merging;
   readonly returnsId: boolean;
+}
+
+/** What a MERGE does in addition to an INSERT. */
+interface Merging {
+  /** The kinds of its clauses, each once. */
+  readonly clauses: readonly ast.MergeClause['kind'][];
+  /**
+   * Present if it has a DELETE clause. The last column of its query is then true for the rows to be
+   * deleted, and this statement finds them among the staged rows of the query (staged-rows.ts).
+   */
+  readonly deletion: AnalysedChange | undefined;
 }
 
 interface Source {
   readonly relation: Relation;
   readonly columns: readonly (ResultColumn & Pick<Field, 'column' | 'arrival'>)[];
   readonly lastColumn: ColumnId;
+}
+
+/** The names and types of the values that a statement inserts. */
+interface Proposed {
+  readonly columns: readonly Pick<ResultColumn, 'name' | 'type'>[];
 }
 
 interface Analysed<Query> {
@@ -56,19 +74,10 @@ export function analyseInsert<Query extends Source>(
   analysis: Analysis,
 ): Analysed<Query> {
   const schema = existingTable(statement.table, targets);
-  const stored = schema.columns.map(
-    ({ name, kind, type }): TableColumn => ({ name, kind, type: type.kind as StoredType }),
-  );
+  const stored = tableColumnsOf(schema);
   const { names, query } = sourceOf(statement, analyseQuery);
   const { at, returnsId, onConflict } = statement;
-  const columns =
-    names?.map((name) => listedColumn(name, stored)) ??
-    impliedColumns(query, stored, schema.declaredNames?.());
-  if (columns.length !== query.columns.length) {
-    const counts = `${columns.length} columns (${namesOf(columns)}), but the query has`;
-    throw analysisError(at, `INSERT expects ${counts} ${query.columns.length}`);
-  }
-  checkColumns(columns, stored, at);
+  const columns = insertedColumns({ columns: names, at }, query, stored, schema);
   const insertion = { table: schema.ref, columns, returnsId };
   const rows = converted(query, columns, analysis, at);
   if (onConflict === undefined) return { kind: 'insert', insertion, query: rows };
@@ -88,6 +97,28 @@ export function analyseInsert<Query extends Source>(
     insertion: { ...insertion, columns: written, onConflict: 'replace', readsStored },
     query: { ...rows, relation, columns: outputs, lastColumn: analysis.lastColumn },
   };
+}
+
+export function tableColumnsOf({ columns }: TableSchema): readonly TableColumn[] {
+  return columns.map(({ name, kind, type }) => ({ name, kind, type: type.kind as StoredType }));
+}
+
+/** Returns the column that receives each value. `stored` are the columns of the table. */
+export function insertedColumns(
+  { columns: names, at }: Pick<ast.Insert, 'columns' | 'at'>,
+  query: Proposed,
+  stored: readonly TableColumn[],
+  { declaredNames }: TableSchema,
+): readonly TableColumn[] {
+  const columns =
+    names?.map((name) => listedColumn(name, stored)) ??
+    impliedColumns(query, stored, declaredNames?.());
+  if (columns.length !== query.columns.length) {
+    const counts = `${columns.length} columns (${namesOf(columns)}), but the query has`;
+    throw analysisError(at, `INSERT expects ${counts} ${query.columns.length}`);
+  }
+  checkColumns(columns, stored, at);
+  return columns;
 }
 
 export function analyseCreateTableAs<Query extends Source>(
@@ -149,7 +180,7 @@ function nameSelectedBy(item: ast.SelectItem): string | undefined {
 }
 
 /** As in queries, an exact match takes precedence over a case-insensitive one. */
-function columnNamed(name: string, stored: readonly TableColumn[]): TableColumn | undefined {
+export function columnNamed(name: string, stored: readonly TableColumn[]): TableColumn | undefined {
   const matches = (column: TableColumn): boolean => sameName(column.name, name);
   const exact = stored.find((column) => column.name === name);
   const own = exact ?? stored.find(matches);
@@ -165,7 +196,7 @@ function listedColumn({ name, at }: ast.Identifier, stored: readonly TableColumn
 }
 
 function impliedColumns(
-  query: Source,
+  query: Proposed,
   stored: readonly TableColumn[],
   declaredNames: readonly string[] | undefined,
 ): readonly TableColumn[] {
@@ -188,7 +219,7 @@ function impliedColumns(
 }
 
 /** In this order, measure_name may be left out and time may come first. */
-function inDescribedOrder(query: Source, stored: readonly TableColumn[]): readonly TableColumn[] {
+function inDescribedOrder(query: Proposed, stored: readonly TableColumn[]): readonly TableColumn[] {
   const hasMeasureName = query.columns.length >= stored.length;
   const columns = stored.filter(({ kind }) => hasMeasureName || kind !== 'measure_name');
   const first = query.columns[0]?.type.kind;
@@ -228,26 +259,20 @@ function converted<Query extends Source>(
   const numbers = new StoredNumbers(query.relation);
   const columns = query.columns.map((output, index) => {
     const target = targets[index]!;
-    const type = { kind: target.type };
-    const isWhole = output.type.kind === 'double' && type.kind === 'bigint';
-    if (output.type.kind !== type.kind && !isWhole && !canCoerce(output.type, type)) {
+    const value = { kind: 'column', type: output.type, column: output.column.id } as const;
+    const expression = asStored(value, target, numbers, at);
+    if (expression === undefined) {
       throw analysisError(
         at,
         `Cannot insert ${displayType(output.type)} into column '${target.name}' of type ` +
-          `${type.kind}. The values are for the columns (${namesOf(targets)}): name other ` +
+          `${target.type}. The values are for the columns (${namesOf(targets)}): name other ` +
           `columns after the table, or use CAST${target.kind === 'multi' ? DROP_ADVICE : ''}`,
       );
     }
-    const value = { kind: 'column', type: output.type, column: output.column.id } as const;
-    const checked = type.kind === 'double' ? numbers.checked(value, at) : undefined;
-    if (output.type.kind === type.kind) return output;
+    if (expression === value) return output;
+    const { type } = expression;
     const column = analysis.column(type);
-    additions.push({
-      column,
-      expression: isWhole
-        ? wholeNumber(value, target.name)
-        : (checked ?? { kind: 'cast', mode: 'coerce', type, value }),
-    });
+    additions.push({ column, expression });
     return { ...output, column, type };
   });
   const time = query.columns[targets.findIndex(({ kind }) => kind === 'time')];
@@ -257,6 +282,25 @@ function converted<Query extends Source>(
   const kept = [...new Map(columns.map(({ column }) => [column.id, column])).values()];
   const { lastColumn } = analysis;
   return { ...query, relation: { kind: 'project', input, columns: kept }, columns, lastColumn };
+}
+
+/**
+ * Converts a value to the type of a column, or returns undefined if its type does not fit. Throws
+ * ValidationException for a literal that would lose digits.
+ */
+export function asStored(
+  value: Expression,
+  target: TableColumn,
+  numbers: StoredNumbers,
+  at: ast.Position,
+): Expression | undefined {
+  const type = { kind: target.type };
+  if (value.type.kind === 'double' && type.kind === 'bigint')
+    return wholeNumber(value, target.name);
+  if (value.type.kind !== type.kind && !canCoerce(value.type, type)) return undefined;
+  const checked = type.kind === 'double' ? numbers.checked(value, at) : undefined;
+  if (value.type.kind === type.kind) return value;
+  return checked ?? { kind: 'cast', mode: 'coerce', type, value };
 }
 
 function namesOf(columns: readonly TableColumn[]): string {

@@ -9,7 +9,7 @@
 import { withListAdvice } from '../../../base/time/time-names.ts';
 import type * as ast from '../../parse/api.ts';
 import type { Analysis } from '../analysis.ts';
-import { coerce, conjunction, literal } from '../build.ts';
+import { coerce, conjunction, isNull, literal, not } from '../build.ts';
 import { columnExpression } from '../environment.ts';
 import { analysisError } from '../errors.ts';
 import { canCoerce } from '../expressions/coercion.ts';
@@ -19,12 +19,12 @@ import { condition, operation } from '../expressions/operators.ts';
 import { analyseFrom, fromEnvironment } from '../relations/from.ts';
 import { analyseQuery } from '../relations/query.ts';
 import type { TableSchema } from '../schema-lookup.ts';
-import { sameName } from '../scope.ts';
+import { type Field, sameName } from '../scope.ts';
 import type { Column, Expression, Relation } from '../typed.ts';
 import { BOOLEAN, displayType } from '../types.ts';
 import type { TableColumn } from './table-columns.ts';
 
-interface Rows {
+export interface Rows {
   readonly relation: Relation;
   readonly values: readonly { readonly target: TableColumn; readonly column: Column }[];
 }
@@ -54,7 +54,7 @@ export function checkConflictKey({ key, at }: ast.OnConflict, table: TableSchema
   throw analysisError(at, withListAdvice(message, traits));
 }
 
-function isKey({ kind }: Pick<TableColumn, 'kind'>): boolean {
+export function isKey({ kind }: Pick<TableColumn, 'kind'>): boolean {
   return kind !== 'multi' && kind !== 'measure_value';
 }
 
@@ -72,6 +72,11 @@ export function upsertedRows(
   const { relation, values } = readsStored
     ? merged(statement, withAllColumns(proposed, stored, analysis), assigned, analysis)
     : proposed;
+  return { relation: sortedByKey({ relation, values }), values, readsStored };
+}
+
+/** Returns the columns of the values, and `more`, in the order of the table's key. */
+export function sortedByKey({ relation, values }: Rows, more: readonly Column[] = []): Relation {
   const keys = values
     .filter(({ target }) => isKey(target))
     .map(({ column }) => ({
@@ -79,9 +84,8 @@ export function upsertedRows(
       descending: false,
       nullsFirst: false,
     }));
-  const columns = [...new Map(values.map(({ column }) => [column.id, column])).values()];
-  const input: Relation = { kind: 'sort', input: relation, keys };
-  return { relation: { kind: 'project', input, columns }, values, readsStored };
+  const columns = [...new Map(values.map(({ column }) => [column.id, column])).values(), ...more];
+  return { kind: 'project', input: { kind: 'sort', input: relation, keys }, columns };
 }
 
 /** `proposed` stands for `SET column = excluded.column`. */
@@ -126,6 +130,53 @@ function withAllColumns(rows: Rows, stored: readonly TableColumn[], analysis: An
   return { relation, values: [...rows.values, ...missing] };
 }
 
+/** The rows of a table, from which a statement reads the ones with certain keys. */
+export interface StoredRows {
+  readonly relation: Relation;
+  readonly fields: readonly Field[];
+  readonly schema: TableSchema;
+}
+
+export function storedRows(table: ast.Relation, analysis: Analysis): StoredRows {
+  const { relation, fields } = analyseFrom(table, { query: { analysis }, analyseQuery });
+  const { table: ref } = fields[0]!.origin!;
+  return { relation, fields, schema: analysis.lookup.table(ref.database, ref.table)! };
+}
+
+export function storedValue({ fields }: StoredRows, target: TableColumn): Expression {
+  const field = fields.find((each) => each.name === target.name);
+  return field ? columnExpression(field.column) : literal(null, { kind: target.type });
+}
+
+/** Returns the condition that a stored row has the key that is among the values. */
+export function hasKeyOf(values: Rows['values'], stored: StoredRows, at: ast.Position): Expression {
+  const { traits, defaultMeasureName = null } = stored.schema;
+  const matches = values
+    .filter(({ target }) => isKey(target))
+    .map(({ target, column }): Expression => {
+      const [own, other] = [columnExpression(column), storedValue(stored, target)];
+      const { type } = column;
+      // Plain equalities prune the table, so they are used wherever a key cannot be NULL.
+      if (target.kind === 'dimension' && !traits?.hasKey)
+        return not(operation('is distinct from', [own, other], at));
+      if (target.kind !== 'measure_name') return operation('=', [own, other], at);
+      const either = [own, literal(defaultMeasureName, type)];
+      return operation('=', [{ kind: 'coalesce', type, values: either }, other], at);
+    });
+  const lacksKey = isWithoutKey(values, stored.schema);
+  return conjunction(lacksKey ? [...matches, not(lacksKey)] : matches)!;
+}
+
+/**
+ * Returns the condition that all dimensions of a row are NULL. It then has no key, and so matches
+ * no stored row. Undefined if the table has no such rows.
+ */
+export function isWithoutKey(values: Rows['values'], { traits }: TableSchema) {
+  const dimensions = values.filter(({ target }) => target.kind === 'dimension');
+  if (traits?.hasKey) return undefined;
+  return conjunction(dimensions.map(({ column }) => isNull(columnExpression(column))));
+}
+
 function merged(
   { table: name, onConflict: { where, at } }: Upsert,
   { relation: left, values }: Rows,
@@ -133,38 +184,11 @@ function merged(
   analysis: Analysis,
 ): Rows {
   const context = { query: { analysis }, analyseQuery };
-  const { relation: table, fields } = analyseFrom({ kind: 'table', name, at }, context);
-  const storedOf = (target: TableColumn): Expression => {
-    const field = fields.find((each) => each.name === target.name);
-    return field ? columnExpression(field.column) : literal(null, { kind: target.type });
-  };
-  const { table: ref } = fields[0]!.origin!;
-  const { traits, defaultMeasureName = null } = analysis.lookup.table(ref.database, ref.table)!;
-  const matches = values
-    .filter(({ target }) => isKey(target))
-    .map(({ target, column }): Expression => {
-      const [own, other] = [columnExpression(column), storedOf(target)];
-      const { type } = column;
-      // Plain equalities prune the table, so they are used wherever a key cannot be NULL.
-      if (target.kind === 'dimension' && !traits?.hasKey)
-        return {
-          kind: 'not',
-          type: BOOLEAN,
-          value: operation('is distinct from', [own, other], at),
-        };
-      if (target.kind !== 'measure_name') return operation('=', [own, other], at);
-      const either = [own, literal(defaultMeasureName, type)];
-      return operation('=', [{ kind: 'coalesce', type, values: either }, other], at);
-    });
-  const dimensions = values.filter(({ target }) => target.kind === 'dimension');
-  // A row whose dimensions are all NULL has no key, and so matches no stored row.
-  if (!traits?.hasKey && dimensions.length > 0) {
-    const areNull = dimensions.map(({ column }) => isNull(columnExpression(column)));
-    matches.push({ kind: 'not', type: BOOLEAN, value: conjunction(areNull)! });
-  }
+  const stored = storedRows({ kind: 'table', name, at }, analysis);
+  const { fields } = stored;
   const found = { column: analysis.column(BOOLEAN), expression: literal(true, BOOLEAN) };
-  const right: Relation = { kind: 'extend', input: table, additions: [found] };
-  const on = conjunction(matches)!;
+  const right: Relation = { kind: 'extend', input: stored.relation, additions: [found] };
+  const on = hasKeyOf(values, stored, at);
   let input: Relation = { kind: 'join', type: 'left', left, right, condition: on, lateral: false };
 
   const excluded = values.map(({ target, column }) => ({
@@ -188,7 +212,7 @@ function merged(
     const node = assigned.get(target);
     const own = { target, column: analysis.column(type), expression: columnExpression(column) };
     if (isKey(target) || node === 'proposed') return own;
-    const value = node === undefined ? storedOf(target) : analyseExpression(node, env);
+    const value = node === undefined ? storedValue(stored, target) : analyseExpression(node, env);
     if (!canCoerce(value.type, type)) {
       const types = `of type ${type.kind} to ${displayType(value.type)}`;
       throw analysisError(at, `Cannot set column '${target.name}' ${types}`);
@@ -197,8 +221,4 @@ function merged(
     return { ...own, expression: ifNew(own.expression, checked ?? coerce(value, type)) };
   });
   return { relation: { kind: 'extend', input, additions }, values: additions };
-}
-
-function isNull(value: Expression): Expression {
-  return { kind: 'is-null', type: BOOLEAN, value };
 }

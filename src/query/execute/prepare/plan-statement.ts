@@ -11,7 +11,13 @@ import { FastPaths } from '../../../base/fast-paths.ts';
 import type { AccountCatalog } from '../../../catalog/api.ts';
 import type { Clock } from '../../../host/clock.ts';
 import type { MetricsRequest } from '../../../promql/api.ts';
-import type { AnalysedQuery, AnalysedStatement, Insertion, Unload } from '../../analyse/api.ts';
+import type {
+  AnalysedChange,
+  AnalysedQuery,
+  AnalysedStatement,
+  Insertion,
+  Unload,
+} from '../../analyse/api.ts';
 import type { ClientSession } from '../../analyse/schema-lookup.ts';
 import { disabledFastPaths, parseInSteps } from '../../parse/api.ts';
 import type { LogicalQuery } from '../../physical/choose/statistics.ts';
@@ -20,7 +26,7 @@ import {
   type PlannedMetrics,
   planPromqlCalls,
 } from '../../physical/plan-metrics.ts';
-import { type PlanContext, planQueryInSteps } from '../../plan/api.ts';
+import { type PlanContext, planQueryInSteps, stageSubqueries } from '../../plan/api.ts';
 import { analysed } from '../../resolve/analyse-allowed.ts';
 import { CatalogLookup, type Reader, type Use } from '../../resolve/catalog-lookup.ts';
 import type { StoredRead } from '../../resolve/stored-reads.ts';
@@ -76,6 +82,8 @@ export interface PlannedQuery extends LogicalQuery {
   readonly unload?: Unload;
   /** Present if the result goes to a table. */
   readonly insertion?: Insertion;
+  /** Present if the result is what the sub-queries of this DELETE or UPDATE read. */
+  readonly change?: AnalysedChange;
   readonly times: PlanningTimes;
 }
 
@@ -101,8 +109,8 @@ export function* planInSteps(
 ): Steps<PlannedStatement> {
   plans?.inc();
   if (promql) return planMetricsRequest(promql, new CatalogLookup(catalog.state, caller), now);
-  const fastPaths = new FastPaths(disabledFastPaths(sql));
-  const context = { nowNanos: now, fastPaths };
+  let fastPaths = new FastPaths(disabledFastPaths(sql));
+  let context = { nowNanos: now, fastPaths };
   const startMs = clock.elapsedMs();
   const deps = { state: catalog.state, caller, schema, session };
   const cacheLookup = new CatalogLookup(deps.state, caller);
@@ -117,11 +125,16 @@ export function* planInSteps(
   const { statement, lookup } = tree ? analysed(tree, deps) : analysedRead(read!, deps.state);
   const analysedMs = clock.elapsedMs();
   yield;
-  const query = queryOf(statement);
-  const [parameter] = query?.parameters ?? [];
+  const [parameter] = queryOf(statement)?.parameters ?? [];
   if (parameter) throw validation(`The query has no value for its parameter @${parameter.name}`);
-  if (query === undefined || statement.kind === 'change')
-    return { kind: 'other', statement, lookup, context };
+  const staged = statement.kind === 'change' ? stageSubqueries(statement.change) : undefined;
+  const query = statement.kind === 'change' ? staged?.query : queryOf(statement);
+  if (query === undefined) return { kind: 'other', statement, lookup, context };
+  if (staged ?? (statement.kind === 'insert' && statement.insertion.merge?.deletion)) {
+    // Only DuckDB can write the result to a staging file.
+    fastPaths = new FastPaths([...fastPaths.disabled, 'direct_rows', 'direct_groups']);
+    context = { nowNanos: now, fastPaths };
+  }
   const mayBeConstant = statement.kind === 'query' && fastPaths.allows('constant_row');
   const constants = mayBeConstant ? constantRow(query) : undefined;
   if (constants !== undefined) {
@@ -150,6 +163,7 @@ export function* planInSteps(
     times,
     ...(inner.kind === 'unload' && { unload: inner.unload }),
     ...(inner.kind === 'insert' && { insertion: inner.insertion }),
+    ...(staged && { change: staged.change }),
   };
   return lookup.usesPromql ? withMetrics(planned, planPromqlCalls(plan, lookup, context)) : planned;
 }

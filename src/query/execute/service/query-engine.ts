@@ -8,6 +8,7 @@ import { assert } from '../../../base/assert.ts';
 import { RunFailure } from '../../../operators/api.ts';
 import type { MetricsRequest } from '../../../promql/api.ts';
 import { BucketError } from '../../../substrate/buckets/api.ts';
+import type { SqlType } from '../../analyse/api.ts';
 import type { ResultRow } from '../../results/encoding/typed-values.ts';
 import { valuesOf } from '../../results/encoding/typed-values.ts';
 import { FixedPages } from '../../results/fixed-pages.ts';
@@ -75,14 +76,26 @@ export class QueryEngine {
     sender: Parameters<StatementPages['rowsOfPlan']>[1],
     signal: AbortSignal,
   ): ExecuteSql {
-    return (text, kinds) => {
-      const root = { kind: 'sql', text, inputs: [] } as const;
-      return this.pages.rowsOfPlan(
-        { root, types: kinds.map((kind) => ({ kind })) },
-        sender,
-        signal,
-      );
+    return async (text, kinds) => {
+      const types = kinds.map((kind) => ({ kind }));
+      const batches: (readonly ResultRow[])[] = [];
+      for await (const rows of this.rowsOverFiles(text, types, sender, signal)) batches.push(rows);
+      return batches.flat();
     };
+  }
+
+  /** Like sqlOverFiles(), for a result of any size, whose rows it yields in batches. */
+  rowsOverFiles(
+    text: string,
+    types: readonly SqlType[],
+    sender: Parameters<StatementPages['rowsOfPlan']>[1],
+    signal: AbortSignal,
+  ): AsyncGenerator<readonly ResultRow[]> {
+    return this.pages.rowsOfPlan(
+      { root: { kind: 'sql', text, inputs: [] }, types },
+      sender,
+      signal,
+    );
   }
 
   /** Converts a failure to the error that a client gets, and logs the reason of an internal one. */

@@ -9,6 +9,8 @@ export interface QueryResult {
   readonly rows: Uint8Array;
   /** To be called once the rows have been sent. */
   readonly release?: () => void;
+  /** For Trino clients, on the last page. */
+  readonly warning?: string | undefined;
   readonly nextToken: string | undefined;
   readonly progressPercentage: number;
   readonly bytesScanned: number;

@@ -30,6 +30,7 @@ import { cacheInHeap } from '../../../host/memory/memory-budget.ts';
 import { ReadCancelled, SummaryCache } from '../../../magnetic/api.ts';
 import { RunFailure, THRESHOLDS } from '../../../operators/api.ts';
 import { TileDictionaries } from '../../../scan/api.ts';
+import { writeStaged } from '../../lower/api.ts';
 import { afterExchanges, exchangesOf, type PhysicalPlan } from '../../physical/physical-plan.ts';
 import { fitsInPlace } from '../../physical/placement.ts';
 import { type ResultRow, valuesOf } from '../../results/encoding/typed-values.ts';
@@ -71,6 +72,8 @@ interface Running {
   readonly analysis: Analysis | undefined;
   /** Whether an earlier plan has given up. */
   readonly hasGivenUp: boolean;
+  /** Present if the rows go to this local file. */
+  readonly stagedPath?: string;
 }
 
 /** Makes the result of a statement from the rows of its query, as INSERT and UNLOAD do. */
@@ -114,27 +117,34 @@ export class StatementPages {
     return analysis?.reportOn(result) ?? result;
   }
 
-  /** Runs a plan that reads no table in a query worker, and resolves with its few rows. */
-  async rowsOfPlan(
+  /** Writes the rows of a query to a local file. The only row of the result has their count. */
+  intoFile(prepared: PreparedQuery, request: StatementRequest, stagedPath: string): PageSource {
+    const running = { request, analysis: undefined, hasGivenUp: false, stagedPath };
+    return this.#retriedRowsOf(prepared, running);
+  }
+
+  /** Runs a plan that reads no table in a query worker, and yields its rows in batches. */
+  async *rowsOfPlan(
     physical: PhysicalPlan,
     sender: Pick<StatementRequest, 'queueMsMax'> & Pick<Caller, 'accountId'>,
     signal: AbortSignal,
-  ): Promise<readonly ResultRow[]> {
+  ): AsyncGenerator<readonly ResultRow[]> {
     const queueing = queueingOf({ ...sender, caller: sender });
     const run = this.#inWorkerPool({ physical, release: () => {}, pinObject: undefined }, queueing);
     const cancel = (): void => run.cancel();
     signal.addEventListener('abort', cancel, { once: true });
+    let isLast = false;
     try {
-      if (signal.aborted) throw new RunFailure('cancelled', 'cancelled');
-      const pages: (readonly ResultRow[])[] = [];
-      for (let isLast = false; !isLast; ) {
-        const page = assertDefined(await run.page(VALUES_PAGE), 'a page of SQL');
-        pages.push(valuesOf(page.rows));
+      while (!isLast) {
+        if (signal.aborted) throw new RunFailure('cancelled', 'cancelled');
+        const request = { ...VALUES_PAGE, hasLongRows: true };
+        const page = assertDefined(await run.page(request), 'a page of SQL');
         isLast = page.last;
+        yield valuesOf(page.rows);
       }
-      return pages.flat();
     } finally {
       signal.removeEventListener('abort', cancel);
+      if (!isLast) cancel();
     }
   }
 
@@ -195,10 +205,12 @@ export class StatementPages {
 
   /** Runs a plan that has no exchanges. */
   #run(prepared: PreparedQuery, running: Running): PageSource {
-    const { physical, release, pinObject } = prepared;
+    const { release, pinObject } = prepared;
+    const { stagedPath } = running;
+    const physical = stagedPath === undefined ? prepared.physical : intoFile(prepared, stagedPath);
     const inWorker = () =>
       new FallbackPages(
-        this.#inWorkerPool(prepared, queueingOf(running.request)),
+        this.#inWorkerPool({ physical, release, pinObject }, queueingOf(running.request)),
         () => new FetchedPages((signal) => this.#again(prepared, running, signal)),
       );
     return fitsInPlace(physical, this.#options.thresholds ?? THRESHOLDS)
@@ -218,6 +230,11 @@ export class StatementPages {
     const next = await this.#options.preparer.reopen(planned, request, options);
     if (next.kind === 'fixed') return new FixedPages(next.result);
     assert(next.kind === 'query', 'a query stays one');
+    if (!hasSameColumns(planned, next.planned)) {
+      next.release();
+      const text = 'The columns of a table changed while the statement ran. Retry the request.';
+      throw new ServiceError('ThrottlingException', text);
+    }
     if (next.analyzed !== undefined) analysis?.restart(next.analyzed);
     return next;
   }
@@ -264,6 +281,22 @@ export class StatementPages {
       },
     };
   }
+}
+
+function intoFile({ physical: { root }, planned }: PreparedQuery, path: string): PhysicalPlan {
+  assert(root.kind === 'sql', 'a query whose rows are staged ends in SQL');
+  const names = planned.query.columns.map(({ name }) => name);
+  return {
+    root: { ...root, text: writeStaged(root.text, names, path) },
+    types: [{ kind: 'bigint' }],
+  };
+}
+
+/** A statement that changes a table relies on the columns of the query that it began with. */
+function hasSameColumns(before: PlannedQuery, after: PlannedQuery): boolean {
+  if ((before.insertion ?? before.change) === undefined) return true;
+  const namesIn = ({ query }: PlannedQuery) => query.columns.map(({ name }) => name).join();
+  return namesIn(before) === namesIn(after);
 }
 
 function isStreamed({ root }: PhysicalPlan): boolean {

@@ -244,9 +244,10 @@ export class SmallQueries {
 /** Returns undefined unless the statement returns the rows or groups of one scan, without SQL. */
 function onlyScanOf(planned: PlannedQuery): ScannedTable | undefined {
   const { plan, lookup, nowNanos: now, fastPaths, explained, unload, metrics, ...others } = planned;
-  const { kind: _kind, query: _query, times: _times, probed: _probed, insertion, ...rest } = others;
+  const { kind: _kind, query: _query, times: _times, probed: _probed, ...targets } = others;
+  const { insertion, change, ...rest } = targets;
   noOtherFields(rest);
-  if (insertion !== undefined || metrics !== undefined) return undefined;
+  if ((insertion ?? change) !== undefined || metrics !== undefined) return undefined;
   // A hint is meant for the main thread's way of running the statement.
   if (fastPaths.disabled.length > 0 || explained !== undefined || unload) return undefined;
   const { scans, direct, directRows, lastColumn: _last, ...ofPlan } = plan;
