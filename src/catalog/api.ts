@@ -109,7 +109,6 @@ export {
   releaseOfFormat,
 } from './log/compatibility.ts';
 export { type CatalogMetadata, operationsOfEntry } from './log/operation-log.ts';
-export { fitsRecord } from './log/record-codec.ts';
 export { missingTable } from './missing.ts';
 export type { ChangesStaged, TransactionEnded } from './operations.ts';
 export {

@@ -318,6 +318,9 @@ export interface Catalog {
     options?: { readonly leavesUnknown?: boolean },
   ): Promise<boolean>;
 
+  /** Whether commit() can take it as it is. A larger mutation has to be staged first. */
+  fitsRecord(commit: Commit): boolean;
+
   /** Fails all commits in progress on the table, and discards what they have staged. */
   fenceCommits(table: TableId): Promise<void>;
 

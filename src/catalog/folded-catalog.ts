@@ -23,6 +23,7 @@ import { FoldedAccount } from './folded-account.ts';
 import { type Compatibility, compatibilityWith, type MemberFormats } from './log/compatibility.ts';
 import { lacksMark } from './log/format-mark.ts';
 import { type CatalogMetadata, OperationLog } from './log/operation-log.ts';
+import { fitsRecord } from './log/record-codec.ts';
 import {
   batchOf,
   type Commit,
@@ -158,6 +159,10 @@ class FoldedCatalog implements Catalog {
         if (await error.resolve()) return true;
       }
     }
+  }
+
+  fitsRecord(commit: Commit): boolean {
+    return fitsRecord(commit);
   }
 
   async fenceCommits(table: TableId): Promise<void> {

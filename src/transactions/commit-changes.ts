@@ -26,13 +26,7 @@ import type {
   MutationCommitted,
   TransactionEnded,
 } from '../catalog/api.ts';
-import {
-  batchOf,
-  fitsRecord,
-  stagingOperations,
-  untilInsertsEnd,
-  withStaged,
-} from '../catalog/api.ts';
+import { batchOf, stagingOperations, untilInsertsEnd, withStaged } from '../catalog/api.ts';
 import type { ReachCrashPoint } from '../maintenance/api.ts';
 import { inlineManifest } from '../maintenance/api.ts';
 import type { Decision, Mutation, TableMutationOptions } from '../mutations/api.ts';
@@ -225,7 +219,7 @@ class ChangeCommit {
       return isEmpty ? [] : this.#lessStaged(commit, state);
     });
     const batch = batchOf([...(alongside ? [alongside(state, rows)] : []), ...commits]);
-    if (batch === undefined || fitsRecord(batch)) return { ...found, batch };
+    if (batch === undefined || this.#deps.catalog.fitsRecord(batch)) return { ...found, batch };
     return { ...found, prepare: () => this.#stage(decisions, stamp.atMs) };
   }
 

@@ -63,6 +63,7 @@ import { newMagnetic, SMALL_RANGES } from '../support/components/new-magnetic.ts
 import { newTransactions } from '../support/components/new-transactions.ts';
 import { NO_AUDIT_LOG } from '../support/components/no-audit-log.ts';
 import { NO_QUERIES } from '../support/components/no-queries.ts';
+import { stageOften } from '../support/components/stage-often.ts';
 import { SPILL_FOLDER } from '../support/servers/spill-folder.ts';
 import { forcedThresholds } from './plans/forced-thresholds.ts';
 import { type Result, resultOfPages } from './results.ts';
@@ -256,6 +257,7 @@ export class Database {
 
   private constructor(world: IngestWorld, { engine, magnetic, uncached, ranged }: Store) {
     const { catalog, memory, ingest, clock } = world;
+    stageOften(catalog);
     this.world = world;
     this.#engine = engine;
     this.magnetic = magnetic;

@@ -37,6 +37,10 @@ export class Semaphore {
     this.#lineMax = lineMax;
   }
 
+  get running(): number {
+    return this.#running.total;
+  }
+
   get waiting(): number {
     return this.#waiting.total;
   }

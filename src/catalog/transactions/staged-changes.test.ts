@@ -7,7 +7,6 @@ import { storedIn, tileObjectToJson } from '../../tiles/api.ts';
 import {
   type CatalogChange,
   catalogModel,
-  fitsRecord,
   type MutationCommitted,
   namedFilesCodec,
   readSetOf,
@@ -114,7 +113,7 @@ describe('a mutation that exceeds a record', () => {
     const whole = world.mutation(...counts.map((_, at) => world.rewriting(at)));
     const [before, position] = [world.keys(), catalog.position];
     const expected = foldCatalog(catalog.state, whole);
-    expect(fitsRecord(whole)).toBe(false);
+    expect(catalog.fitsRecord(whole)).toBe(false);
     for (const operation of world.stagingOf(whole))
       expect(Buffer.byteLength(JSON.stringify(operation))).toBeLessThan(
         1.01 * STAGING_RECORD_BYTES,

@@ -31,6 +31,7 @@ import type { Storage } from '../../../src/server/storage/storage.ts';
 import { openWorker } from '../../../src/server/worker.ts';
 import { STATE_UNKNOWN } from '../../../src/substrate/nats/api.ts';
 import { ACCOUNT } from '../../support/components/new-catalog.ts';
+import { stageOften } from '../../support/components/stage-often.ts';
 import { apiRoute } from './api-route.ts';
 import { auditHolds, UNHELD_READ } from './hold-auditor.ts';
 import { CELLS, type CellGround } from './sim-ground.ts';
@@ -85,6 +86,7 @@ export async function openMember(
     listen: async (deps) => listenAt(place, { name, parts, deps }),
   });
   auditHolds(member.stores.magnetic, (key) => parts.logger.error({ key }, UNHELD_READ));
+  stageOften(member.stores.catalog);
   ground.bug?.afterStart?.({ member, parts, storage });
   return { ...member, name };
 }

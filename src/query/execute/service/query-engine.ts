@@ -112,7 +112,7 @@ export class QueryEngine {
   async *#pagesOf({ signal, ...read }: OwnRead, wanted: PageRequest): AsyncGenerator<EncodedPage> {
     signal.throwIfAborted();
     const request = { ...read, insights: false, signal: () => signal };
-    const prepared = await this.prepare(request, false);
+    const prepared = await this.prepare(request, this.pages.isBusy);
     assert(prepared.kind !== 'other', 'the server reads with queries');
     const source =
       prepared.kind === 'fixed'

@@ -109,6 +109,11 @@ export class StatementPages {
     });
   }
 
+  /** Whether a query worker is making a page. */
+  get isBusy(): boolean {
+    return this.#permits.running > 0;
+  }
+
   of(prepared: PreparedQuery, request: StatementRequest, consume?: ConsumeRows): PageSource {
     const analysis = prepared.analyzed && new Analysis(prepared.analyzed, this.#options.clock);
     const rows = this.#retriedRowsOf(prepared, { request, analysis, hasGivenUp: false });
