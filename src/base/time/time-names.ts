@@ -14,20 +14,12 @@ export function namesTimeOfRow(name: string): boolean {
   return TIME_OF_ROW.test(withoutSuffix(name));
 }
 
-/** What the traits of a table say about its time column. */
-interface TimeTraits {
-  readonly timeName?: string | undefined;
-  readonly hasKey?: boolean;
-}
-
-/** Whether the time column may just as well be a date in a list, such as `installed`. */
-export function mayBeList({ timeName, hasKey }: TimeTraits = {}): boolean {
-  return timeName !== undefined && !hasKey && !namesTimeOfRow(timeName);
-}
-
-/** Appends advice to an error that a table would not have caused without its time column. */
-export function withListAdvice(message: string, traits: TimeTraits | undefined): string {
-  if (!mayBeList(traits)) return message;
+/**
+ * Appends advice to an error that a table would not have caused without its time column, if that
+ * column may just as well be a date in a list, such as `installed`.
+ */
+export function withListAdvice(message: string, timeName: string | undefined): string {
+  if (timeName === undefined || namesTimeOfRow(timeName)) return message;
   const advice = 'If the table is a list, create it with lookup = true';
-  return `${message.replace(/\.$/, '')}. '${traits?.timeName}' is the time column. ${advice}`;
+  return `${message.replace(/\.$/, '')}. '${timeName}' is the time column. ${advice}`;
 }

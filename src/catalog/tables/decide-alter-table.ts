@@ -93,7 +93,7 @@ function checkedColumnName(
   const { name, kind } = column;
   if (kind === 'time' && schema.kind.renamedTime)
     return validation(
-      withListAdvice('The time column cannot be renamed', { timeName: schema.kind.doubtfulTime }),
+      withListAdvice('The time column cannot be renamed', schema.kind.doubtfulTime),
     );
   if (kind !== 'dimension' && kind !== 'multi') {
     return validation(`Column '${name}' has the same name in all tables, and cannot be renamed`);
@@ -130,7 +130,7 @@ function checkedDrop(table: TableEntry, written: string): TableChange | ServiceE
       ? `Column '${name}' is shared by many measure names. DELETE can remove their rows instead`
       : withListAdvice(
           `DROP COLUMN can drop measures only, and '${name}' is part of the key of each row`,
-          { timeName: table.schema.kind.doubtfulTime },
+          table.schema.kind.doubtfulTime,
         ),
   );
 }

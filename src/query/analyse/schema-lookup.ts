@@ -6,7 +6,7 @@
  * The analyser passes `TableRef` and `ColumnRef` through to the scan plans without reading them.
  */
 
-import type { TableTraits } from '../../catalog/api.ts';
+import type { TableKind } from '../../catalog/api.ts';
 import type { Expression, Query } from '../parse/ast.ts';
 import type { SqlType } from './types.ts';
 
@@ -41,7 +41,8 @@ export interface TableSchema {
   readonly columns: readonly TableField[];
   /** Columns that a query can name, but that `*` leaves out. */
   readonly hidden?: readonly ColumnRef[] | undefined;
-  readonly traits?: TableTraits | undefined;
+  /** Absent for a view, and optional for a table as Timestream has them. */
+  readonly kind?: TableKind;
   /** Whether rows have been appended beside others with the same key. */
   readonly hasSlots?: boolean;
   /** Whether a hidden column orders the rows of one time (arrival-order.ts). */

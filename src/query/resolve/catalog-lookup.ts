@@ -152,7 +152,7 @@ export class CatalogLookup implements SchemaLookup {
       ref: schema.kind.hasTime ? ref : { ...ref, isLookup: true },
       columns: this.#hasLoads ? [...columns, ...LOAD_FIELDS] : columns,
       hidden: mayAppend ? APPEND_FIELDS : undefined,
-      traits: schema.traits,
+      kind: schema.kind,
       hasSlots,
       hasArrival: schema.hasArrival,
       defaultMeasureName: schema.measures.size === 1 ? schema.measureNames[0] : undefined,

@@ -103,7 +103,7 @@ export class Definitions {
       partitionKey === undefined ? undefined : dimensionNameError(partitionKey, 'store');
     if (keyError !== undefined) throw validation(keyError);
     this.#deps.catalog.compatibility.require('staged-tables');
-    const isKept = !TableKind.declaredBy(newTable).hasTime || newTable.isTimeGuessed;
+    const isKept = !TableKind.declaredBy(newTable).hasTime || newTable.guessedTime !== undefined;
     const database = isKept ? undefined : this.#account.database(name.database);
     return await this.#account.stageTable({
       ...name,

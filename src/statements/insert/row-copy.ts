@@ -102,7 +102,7 @@ export class RowCopy {
     const message = `Row ${row} was rejected: ${reason}${advice}`;
     const { doubtfulTime } = this.#rows.table.schema.kind;
     this.#rejection ??= validation(
-      /\btime/.test(reason) ? withListAdvice(message, { timeName: doubtfulTime }) : message,
+      /\btime/.test(reason) ? withListAdvice(message, doubtfulTime) : message,
     );
     return this.#rejection;
   }

@@ -156,12 +156,12 @@ function measureNamed(
   const column =
     columns.find((each) => each.name === name) ?? columns.find((each) => sameName(each.name, name));
   if (column === undefined) throw analysisError(at, `Column '${name}' cannot be resolved`);
-  const isKey = column.kind === 'dimension' && (schema?.traits?.hasKey || column.stored);
+  const isKey = column.kind === 'dimension' && (schema?.kind?.hasPrimaryKey || column.stored);
   if (column.kind !== 'time' && column.kind !== 'measure_name' && !isKey) return column;
   const advice = 'Copy the rows with INSERT … SELECT, and DELETE the old ones';
   if (isKey) throw analysisError(at, `UPDATE cannot set the key column '${name}'. ${advice}`);
   const message = `UPDATE can set measures and dimensions, but not '${name}'. ${advice}`;
-  throw analysisError(at, withListAdvice(message, schema?.traits));
+  throw analysisError(at, withListAdvice(message, schema?.kind?.doubtfulTime));
 }
 
 /** New dimensions must be the same for all selected rows of a series, which then move together. */

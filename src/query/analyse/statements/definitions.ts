@@ -5,8 +5,8 @@
 
 import { assertNever } from '../../../base/assert.ts';
 import { FUTURE_DAYS_MAX } from '../../../base/limits/write.ts';
-import { mayBeList } from '../../../base/time/time-names.ts';
-import type { Retention, TableTraits } from '../../../catalog/api.ts';
+import { namesTimeOfRow } from '../../../base/time/time-names.ts';
+import type { Retention, TableKind, TableTraits } from '../../../catalog/api.ts';
 import type * as ast from '../../parse/api.ts';
 import { analysisError } from '../errors.ts';
 import { CATALOG, lookUpTable, resolveTableName, unknownDatabase } from '../relations/from.ts';
@@ -52,8 +52,8 @@ export interface NewTable {
   readonly comment: string | undefined;
   readonly properties: TableProperties;
   readonly traits: TableTraits;
-  /** Whether nothing in the statement says that the time column is the time of the rows. */
-  readonly isTimeGuessed: boolean;
+  /** The time column, if nothing in the statement says that it is the time of the rows. */
+  readonly guessedTime: string | undefined;
 }
 
 const ALTERABLE = [
@@ -89,20 +89,20 @@ export function analyseTableDefinition(
     }
     case 'add-column': {
       const { kind, isConditional } = statement;
-      const { ref: table, traits } = existingTable(statement.table, lookup);
-      return { kind, table, column: addedColumn(statement.column, traits), isConditional };
+      const { ref: table, kind: tableKind } = existingTable(statement.table, lookup);
+      return { kind, table, column: addedColumn(statement.column, tableKind), isConditional };
     }
     default:
       return assertNever(statement, 'definition');
   }
 }
 
-function addedColumn(definition: ast.ColumnDefinition, traits: TableTraits = {}): TableColumn {
+function addedColumn(definition: ast.ColumnDefinition, kind: TableKind | undefined): TableColumn {
   const declared = declaredColumn(definition);
-  const byDefault = traits.hasKey || traits.isLookup ? false : undefined;
+  const byDefault = kind?.addsTextAsMeasure ? false : undefined;
   const column = tableColumn({ ...declared, isDimension: declared.isDimension ?? byDefault });
   if (column.kind !== 'dimension') return column;
-  if (traits.hasKey) throw analysisError(definition.at, 'A primary key cannot be extended');
+  if (kind?.hasPrimaryKey) throw analysisError(definition.at, 'A primary key cannot be extended');
   if (column.type === 'varchar') return column;
   throw analysisError(definition.at, 'A dimension that is added later must be varchar');
 }
@@ -123,10 +123,10 @@ export function newTable(
   retentionOf(properties);
   const columns = tableColumns(declared, properties, at);
   const traits = traitsOf(columns, properties, at);
-  const { partitionKey, isPartitionKeyRequired } = properties;
+  const { primaryKey, partitionKey, isPartitionKeyRequired } = properties;
   // As in CreateTable, the key may be a dimension that only later writes will add.
   const key = columns.find(({ name }) => name === partitionKey);
-  if (partitionKey && (key || traits.hasKey) && key?.kind !== 'dimension') {
+  if (partitionKey && (key || primaryKey) && key?.kind !== 'dimension') {
     throw analysisError(at, `The partition key '${partitionKey}' must be a dimension`);
   }
   if (partitionKey === undefined && isPartitionKeyRequired !== undefined) {
@@ -135,15 +135,17 @@ export function newTable(
   const kind = 'create-table';
   const { timeColumn, isLookup, totalHours, magneticDays, memoryHours, futureHours } = properties;
   const stated = timeColumn ?? isLookup ?? totalHours ?? magneticDays ?? memoryHours ?? futureHours;
-  const isTimeGuessed = stated === undefined && mayBeList(traits);
-  const definition = { table, isConditional, columns, properties, traits, isTimeGuessed };
+  const time = columns.find((column) => column.kind === 'time')?.name;
+  const isCertain = stated !== undefined || primaryKey || !time || namesTimeOfRow(time);
+  const guessedTime = isCertain ? undefined : time;
+  const definition = { table, isConditional, columns, properties, traits, guessedTime };
   return { kind, ...definition, comment: comment?.value };
 }
 
 /** Returns what the result of a statement has to say about the table that it defines. */
 export function noteOn(definition: Definition | undefined): string | undefined {
-  if (definition?.kind !== 'create-table' || !definition.isTimeGuessed) return undefined;
-  const name = definition.traits.timeName;
+  const name = definition?.kind === 'create-table' ? definition.guessedTime : undefined;
+  if (name === undefined) return undefined;
   return (
     `'${name}' is taken for the time of the rows, which do not expire. If the table is a list, ` +
     `create it with lookup = true. If it is a time series, say time_column = '${name}'.`

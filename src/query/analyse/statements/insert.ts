@@ -241,7 +241,7 @@ function checkColumns(
   const time = stored.find(({ kind }) => kind === 'time');
   if (time === undefined || names.has(time.name)) return;
   const message = `Every row needs a value for the column ${time.name}`;
-  throw analysisError(at, withListAdvice(message, { timeName: time.name }));
+  throw analysisError(at, withListAdvice(message, time.name));
 }
 
 /** A column keeps its type when its rows are gone, as after UNDO IMPORT. */

@@ -23,6 +23,7 @@ import {
   hasKeyOf,
   isKey,
   isWithoutKey,
+  lacksKey,
   type Rows,
   type StoredRows,
   storedRows,
@@ -40,11 +41,10 @@ export function checkMergeKey(
   columns: readonly TableColumn[],
   at: ast.Position,
 ): void {
-  const { traits, hasSlots } = stored.schema;
+  const { kind: tableKind } = stored.schema;
   const key = columns.filter(({ kind }) => kind === 'dimension' || kind === 'time');
-  const isKeyless = !traits?.hasKey && key.every(({ kind }) => kind === 'time');
-  if (traits?.isAppendOnly || (isKeyless && (hasSlots || traits?.isLookup))) {
-    const reason = traits?.isAppendOnly ? 'is append-only' : 'has neither that nor dimensions';
+  if (tableKind?.keepsEqualRows || lacksKey(stored.schema)) {
+    const reason = tableKind?.keepsEqualRows ? 'is append-only' : 'has neither that nor dimensions';
     const advice =
       'Create it with a key (in dbt: the property primary_key), or use DELETE and INSERT';
     throw analysisError(
@@ -57,7 +57,7 @@ export function checkMergeKey(
   const message =
     `ON must compare each column of the table's key (${namesOf(key)}) by = or IS NOT DISTINCT ` +
     `FROM, and lacks ${namesOf(missing)}. ${KEY_ADVICE}`;
-  throw analysisError(at, withListAdvice(message, traits));
+  throw analysisError(at, withListAdvice(message, tableKind?.doubtfulTime));
 }
 
 /** The comparison may be nested, as in `a.k = b.k OR (a.k IS NULL AND b.k IS NULL)`. */

@@ -33,17 +33,26 @@ type Upsert = ast.Insert & { readonly onConflict: ast.OnConflict };
 
 const EXCLUDED = 'excluded';
 
+/**
+ * Whether nothing tells the rows of a table apart. Without a primary key and dimensions, only the
+ * time can, unless the table has none, rows share one already, or the caller doubts that it does.
+ */
+export function lacksKey({ columns, kind, hasSlots }: TableSchema, doubtsTime = false): boolean {
+  if (kind?.hasPrimaryKey || columns.some((column) => column.kind === 'dimension')) return false;
+  return kind?.hasTime === false || hasSlots === true || doubtsTime;
+}
+
 /** Throws unless the table has a key, and it is the one that the statement names. */
 export function checkConflictKey({ key, at }: ast.OnConflict, table: TableSchema): void {
-  const { columns, traits, hasSlots } = table;
-  if (traits?.isAppendOnly) throw analysisError(at, 'Rows of an append-only table never conflict');
+  const { columns } = table;
+  if (table.kind?.keepsEqualRows)
+    throw analysisError(at, 'Rows of an append-only table never conflict');
   const own = columns.filter(({ kind }) => kind === 'dimension' || kind === 'time');
-  const isKeyless = !traits?.hasKey && own.every(({ kind }) => kind === 'time');
-  // Such a table is keyed by its time only if nothing else may be meant to tell its rows apart.
+  // A table without dimensions is keyed by its time only if nothing else may be meant to tell its rows apart.
   const isDoubtful =
     key === undefined && columns.some((each) => !isKey(each) && each.type.kind !== 'double');
   const advice = 'A table can have another key if it is created with a PRIMARY KEY';
-  if (isKeyless && (hasSlots || traits?.isLookup || isDoubtful))
+  if (lacksKey(table, isDoubtful))
     throw analysisError(at, 'ON CONFLICT needs a table with a PRIMARY KEY or with dimensions');
   const named = key?.filter(({ name }) => !sameName(name, 'measure_name')) ?? own;
   const isNamed = ({ name }: (typeof own)[number]) =>
@@ -51,7 +60,7 @@ export function checkConflictKey({ key, at }: ast.OnConflict, table: TableSchema
   if (named.length === own.length && own.every(isNamed)) return;
   const names = own.map(({ name }) => name).join(', ');
   const message = `ON CONFLICT must name the table's key, which is (${names}). ${advice}`;
-  throw analysisError(at, withListAdvice(message, traits));
+  throw analysisError(at, withListAdvice(message, table.kind?.doubtfulTime));
 }
 
 export function isKey({ kind }: Pick<TableColumn, 'kind'>): boolean {
@@ -150,14 +159,14 @@ export function storedValue({ fields }: StoredRows, target: TableColumn): Expres
 
 /** Returns the condition that a stored row has the key that is among the values. */
 export function hasKeyOf(values: Rows['values'], stored: StoredRows, at: ast.Position): Expression {
-  const { traits, defaultMeasureName = null } = stored.schema;
+  const { kind: tableKind, defaultMeasureName = null } = stored.schema;
   const matches = values
     .filter(({ target }) => isKey(target))
     .map(({ target, column }): Expression => {
       const [own, other] = [columnExpression(column), storedValue(stored, target)];
       const { type } = column;
       // Plain equalities prune the table, so they are used wherever a key cannot be NULL.
-      if (target.kind === 'dimension' && !traits?.hasKey)
+      if (target.kind === 'dimension' && !tableKind?.hasPrimaryKey)
         return not(operation('is distinct from', [own, other], at));
       if (target.kind !== 'measure_name') return operation('=', [own, other], at);
       const either = [own, literal(defaultMeasureName, type)];
@@ -171,9 +180,9 @@ export function hasKeyOf(values: Rows['values'], stored: StoredRows, at: ast.Pos
  * Returns the condition that all dimensions of a row are NULL. It then has no key, and so matches
  * no stored row. Undefined if the table has no such rows.
  */
-export function isWithoutKey(values: Rows['values'], { traits }: TableSchema) {
+export function isWithoutKey(values: Rows['values'], { kind }: TableSchema) {
   const dimensions = values.filter(({ target }) => target.kind === 'dimension');
-  if (traits?.hasKey) return undefined;
+  if (kind?.hasPrimaryKey) return undefined;
   return conjunction(dimensions.map(({ column }) => isNull(columnExpression(column))));
 }
 
