@@ -1,0 +1,164 @@
+/**
+ * A table of many small objects, and statements that change every one of them. The table is built
+ * once, and each run gets a copy of its data directory.
+ */
+import assert from 'node:assert/strict';
+import { cp } from 'node:fs/promises';
+import type { CrashPoint } from '../../../src/maintenance/crash-points.ts';
+import { clockedServerOf } from '../servers/clocked-server.ts';
+import { makeDataDir, startTessera, type Tessera } from '../servers/tessera.ts';
+import { rowsOf } from '../sql/rows.ts';
+
+/** With this setting an object of 16 rows is complete, so compaction leaves it alone. */
+const TILE_ROWS = 32;
+const OBJECT_ROWS = TILE_ROWS / 2;
+const DEVICES = 4;
+const NOW_MS = Date.UTC(2026, 0, 1);
+const DAY_MS = 86_400_000;
+/** The length of a label is just below that up to which the tile index lists its values. */
+const LABEL_CHARS = 950;
+
+export interface ManyObjects {
+  readonly dataDir: string;
+  readonly rows: number;
+  readonly labels: number;
+  /** The number of objects that the server reports. */
+  readonly objects: number;
+}
+
+/** The number of rows, the sum of their values, and the number of rows of the device `d0`. */
+type Totals = readonly [rows: number, sum: number, ofDevice: number];
+
+export interface LargeStatement {
+  readonly name: string;
+  readonly sql: string;
+  /** The number in its result, or undefined if it has to fail. */
+  readonly result: number | undefined;
+  readonly after: Totals;
+}
+
+/** Selects rows with the value `v`, for the numbers below `rows` that are multiples of `step`. */
+function rowsQuery({ rows, labels }: Pick<ManyObjects, 'rows' | 'labels'>, v: number, step = 1) {
+  return `SELECT from_milliseconds(${NOW_MS - 30 * DAY_MS} + n / ${DEVICES} * 1000) AS time,
+      'd' || CAST(n % ${DEVICES} AS varchar) AS device, ${labelsOf(labels)} ${v} AS v
+    FROM (SELECT a * 1000 + b AS n FROM UNNEST(sequence(0, ${Math.floor(rows / 1000)})) AS x (a),
+      UNNEST(sequence(0, 999)) AS y (b))
+    WHERE n < ${rows} AND n % ${step} = 0`;
+}
+
+function labelsOf(count: number): string {
+  const label = (_: unknown, at: number) => `rpad('x', ${LABEL_CHARS}, 'x') AS label${at}, `;
+  return Array.from({ length: count }, label).join('');
+}
+
+function start(dataDir: string, nowMs: number, args: readonly string[]): Promise<Tessera> {
+  const tiles = args.includes('--tile-rows') ? [] : ['--tile-rows', `${TILE_ROWS}`];
+  const clock = ['--clock', 'manual', '--clock-start', `${nowMs}`];
+  return startTessera({ dataDir, args: [...clock, ...tiles, '--memory-limit', '1G', ...args] });
+}
+
+/** Each of the `labels` is a long dimension, which makes fewer objects fill a metadata record. */
+export async function buildManyObjects(objects: number, labels = 0): Promise<ManyObjects> {
+  const [dataDir, rows] = [await makeDataDir(), objects * OBJECT_ROWS];
+  const server = await start(dataDir, NOW_MS, []);
+  try {
+    const clocked = clockedServerOf(server);
+    await clocked.rows('CREATE SCHEMA plant');
+    await clocked.rows(
+      `CREATE TABLE plant.readings AS ${rowsQuery({ rows, labels }, 1)} ORDER BY n`,
+    );
+    await clocked.advance('1h');
+    assert.equal(await clocked.metric('tessera_memory_rows'), 0);
+    return { dataDir, rows, labels, objects: await clocked.metric('tessera_magnetic_objects') };
+  } finally {
+    await server.stop();
+  }
+}
+
+/** Starts a server on a copy of the table. Disposing of it removes the copy. */
+export async function startOnCopy(
+  table: ManyObjects,
+  args: readonly string[] = [],
+): Promise<Tessera> {
+  const dataDir = await makeDataDir();
+  await cp(table.dataDir, dataDir, { recursive: true });
+  return await start(dataDir, NOW_MS + DAY_MS, args);
+}
+
+export function largeStatements(table: ManyObjects): readonly LargeStatement[] {
+  const { rows, labels } = table;
+  const [own, others] = [rows / DEVICES, rows - rows / DEVICES];
+  const tooLate = `SELECT now() + 1d, 'z', ${labelsOf(labels)} 2`;
+  return [
+    {
+      name: 'DELETE',
+      sql: "DELETE FROM plant.readings WHERE device = 'd0'",
+      result: own,
+      after: [others, others, 0],
+    },
+    {
+      name: 'UPDATE',
+      sql: "UPDATE plant.readings SET v = v + 1 WHERE device = 'd0'",
+      result: own,
+      after: [rows, rows + own, own],
+    },
+    {
+      name: 'failing upsert',
+      sql: `INSERT INTO plant.readings ${rowsQuery(table, 2, DEVICES)} UNION ALL ${tooLate}
+        ON CONFLICT DO UPDATE`,
+      result: undefined,
+      after: [rows, rows, own],
+    },
+  ];
+}
+
+/** Throws unless the statement returns its result, or fails at its last row if it has to. */
+export async function runStatement(server: Tessera, statement: LargeStatement): Promise<void> {
+  const running = rowsOf(server.query, statement.sql);
+  if (statement.result === undefined) await assert.rejects(running, /Row \d+ was rejected/);
+  else assert.deepEqual(await running, [[`${statement.result}`]]);
+}
+
+async function totalsOf(server: Tessera): Promise<readonly number[]> {
+  const sql = "SELECT count(*), sum(v), count_if(device = 'd0') FROM plant.readings";
+  return (await rowsOf(server.query, sql)).flat().map(Number);
+}
+
+/** Throws unless the table has these totals, and its first rows are not locked. */
+export async function checkTable(server: Tessera, expected: Totals): Promise<void> {
+  assert.deepEqual(await totalsOf(server), expected);
+  const firstRows = `FROM plant.readings WHERE time = from_milliseconds(${NOW_MS - 30 * DAY_MS})`;
+  const count = await rowsOf(server.query, `SELECT count(*) ${firstRows}`);
+  assert.deepEqual(await rowsOf(server.query, `DELETE ${firstRows}`), count);
+  assert.equal((await totalsOf(server))[0], expected[0] - Number(count[0]?.[0]));
+}
+
+/**
+ * Runs the statement on a server that kills itself at a crash point, and restarts the server.
+ * Throws unless the statement is then applied entirely or not at all.
+ */
+export async function runUntilKilled(
+  table: ManyObjects,
+  statement: LargeStatement,
+  point: CrashPoint,
+): Promise<'applied' | 'not applied' | 'not reached'> {
+  const doomed = await startOnCopy(table, ['--crash-at', point]);
+  try {
+    const failure = await runStatement(doomed, statement).catch((error: unknown) => error);
+    if (failure === undefined) return 'not reached';
+    const signal = await doomed.ended().catch(() => Promise.reject(failure));
+    assert.equal(signal, 'SIGKILL');
+    const server = await start(doomed.dataDir, NOW_MS + DAY_MS, []);
+    try {
+      const isApplied = point === 'change: recorded' && statement.result !== undefined;
+      const before = [table.rows, table.rows, table.rows / DEVICES] as const;
+      await checkTable(server, isApplied ? statement.after : before);
+      return isApplied ? 'applied' : 'not applied';
+    } finally {
+      await server.kill();
+    }
+  } finally {
+    await doomed.kill();
+    await doomed.dispose();
+  }
+}
