@@ -87,7 +87,7 @@ export type { Handover } from './handed-files.ts';
 export { MagneticStore, type MagneticStoreOptions } from './magnetic-store.ts';
 export { type MagneticMetrics, type MagneticUsage, magneticMetrics } from './metrics.ts';
 export { returnBuffer, takeBuffer } from './read/chunk-buffers.ts';
-export { excludedRows } from './read/excluded-rows.ts';
+export { excludedRows, listedRows } from './read/excluded-rows.ts';
 export {
   type MergedSources,
   mergedRelation,
@@ -104,7 +104,6 @@ export {
 export { objectTimes } from './read/object-times.ts';
 export {
   boundedRelation,
-  listedRows,
   type ObjectsRead,
   objectsRelation,
   positionsStatement,

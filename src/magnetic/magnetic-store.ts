@@ -405,6 +405,11 @@ export class MagneticStore {
     this.#holds.retire(keys, reason);
   }
 
+  /** Whether an object that the caller holds has been retired. */
+  isRetired(key: string): boolean {
+    return this.#holds.retired.has(key);
+  }
+
   /** The number of unreferenced objects that are in their grace period. */
   get setAsideCount(): number {
     return this.#collector.size;

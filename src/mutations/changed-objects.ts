@@ -8,7 +8,7 @@
  *                                                            rows, the other rows
  *   UPDATE       some            all rows, with new values
  *   … of keys    some            the other rows, and the moved
- *                                ones in their new order
+ *                                ones for each of their tiles
  *   UNDELETE     deleted ones    those whose key is free     the other rows
  *
  * An object without matching rows is unchanged. If a row was deleted twice, the newest version that
@@ -21,6 +21,10 @@
  */
 
 import { assertDefined } from '../base/assert.ts';
+import {
+  MUTATION_SMALL_OBJECT_BYTES_MAX,
+  MUTATION_SMALL_OBJECT_ROWS_MAX,
+} from '../base/limits/write.ts';
 import { sumOf } from '../base/numbers/arithmetic.ts';
 import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../base/rows/hidden-columns.ts';
 import { SLOT_DIMENSION } from '../base/rows/names.ts';
@@ -34,10 +38,17 @@ import {
   type RowSelector,
 } from '../magnetic/api.ts';
 import type { TileScheduler } from '../maintenance/api.ts';
-import { type TileObject, thinned } from '../tiles/api.ts';
+import { type Rectangle, type TileObject, thinned } from '../tiles/api.ts';
 import type { RowsChange } from './change-rows.ts';
-import { splitTileError, validateDimensions } from './dimension-validation.ts';
-import { hasReplacedRows, type StepInput, type StepOutcome } from './mutation-steps.ts';
+import { validateDimensions } from './dimension-validation.ts';
+import {
+  hasReplacedRows,
+  type Matches,
+  type MovedRows,
+  type StepInput,
+  type StepObject,
+  type StepOutcome,
+} from './mutation-steps.ts';
 import type { Precondition } from './plan/plan-mutation.ts';
 import { keyCollision, sharedKeyQuery } from './plan/plan-mutation.ts';
 import type { FileOfRows, SelectedRows } from './plan/selected-rows.ts';
@@ -58,17 +69,60 @@ const UNCHANGED: StepOutcome = { isChanged: false, rows: 0, added: [], deleted: 
 export class ChangedObjects {
   readonly #options: ChangedObjectsOptions;
   readonly #change: RowsChange;
-  readonly #isPending: (input: StepInput) => boolean;
+  readonly #isNeeded: (input: StepObject) => boolean;
 
-  /** `isPending` returns whether the mutation still needs the outcome for an input. */
+  /** `isNeeded` returns false if the mutation is known to need nothing of an object any more. */
   constructor(
     options: ChangedObjectsOptions,
     change: RowsChange,
-    isPending: (input: StepInput) => boolean,
+    isNeeded: (input: StepObject) => boolean,
   ) {
     this.#options = options;
     this.#change = change;
-    this.#isPending = isPending;
+    this.#isNeeded = isNeeded;
+  }
+
+  /** Divides objects of one step into those that one query can search, and single ones. */
+  searchGroups(all: readonly StepObject[]): readonly (readonly StepObject[])[] {
+    const groups = new Map<string, StepObject[]>();
+    for (const each of all) {
+      const { step, object, visibility, basis } = each;
+      // Rows on a deletion list are still in the base file, and may be among those to erase.
+      const hidesRows = step.kind !== 'check' && step.isPermanent && object.base !== undefined;
+      const isAlone = step.searchIn === undefined || hidesRows || !isSmall(object);
+      const key = isAlone ? basis : JSON.stringify([object.base !== undefined, visibility]);
+      if (!groups.has(key)) groups.set(key, []);
+      groups.get(key)!.push(each);
+    }
+    return [...groups.values()].flatMap((group) => this.#fitting(group));
+  }
+
+  /** Halves a group until the disk cache has room for each part. */
+  #fitting(group: readonly StepObject[]): readonly (readonly StepObject[])[] {
+    if (group.length === 1 || this.#options.magnetic.fits(group.map(({ object }) => object)))
+      return [group];
+    const half = group.length >> 1;
+    return [group.slice(0, half), group.slice(half)].flatMap((part) => this.#fitting(part));
+  }
+
+  /**
+   * Resolves with the matches in each object of a group. A single object is not read, because its
+   * outcome begins with the same query.
+   */
+  async search(group: readonly StepObject[], held: ObjectHold): Promise<readonly Matches[]> {
+    const searchIn = group.length > 1 ? group[0]!.step.searchIn : undefined;
+    if (searchIn === undefined) return group.map(() => 'unknown');
+    const pin = held.pin(group.map(({ object }) => object));
+    try {
+      await pin.fetch?.();
+      const sql = searchIn(group.map((each) => this.#selectable(each)));
+      const found = await this.#change.execute(sql, ['bigint', 'bigint']);
+      const matches = group.map(() => 0);
+      for (const [index, rows] of found) matches[Number(index)] = Number(rows);
+      return matches;
+    } finally {
+      pin.release();
+    }
   }
 
   /**
@@ -76,7 +130,10 @@ export class ChangedObjects {
    * ValidationException if a precondition fails, or if an updated row is invalid.
    */
   async outcomeOf(input: HeldInput): Promise<StepOutcome | undefined> {
+    if (!this.#isNeeded(input)) return undefined;
     const { step, object, held } = input;
+    if (step.kind === 'check' && step.among === 'moved' && input.others.length === 0)
+      return UNCHANGED;
     const pins: ObjectPin[] = [];
     const fetch = async (objects: readonly TileObject[]) => {
       const pin = held.pin(objects);
@@ -103,7 +160,7 @@ export class ChangedObjects {
   async #withSlots(step: SelectedRows): Promise<SelectedRows> {
     if (step.changedDimensions.length === 0) return step;
     const { id, schema } = this.#table();
-    const isAppendOnly = schema.traits?.isAppendOnly;
+    const isAppendOnly = schema.kind.keepsEqualRows;
     if (isAppendOnly) {
       const additions = { dimensions: [SLOT_DIMENSION], measures: [], attributes: [] };
       await this.#options.catalog.extendSchema(id, additions);
@@ -132,13 +189,12 @@ export class ChangedObjects {
     return sharing;
   }
 
-  async #check(input: StepInput, step: Precondition): Promise<StepOutcome | undefined> {
+  async #check(input: StepInput, step: Precondition): Promise<StepOutcome> {
     const others = input.others.map((other) => this.#fileOf(other));
     const file = this.#selectable(input);
     const sql = step.sqlFor(file, others);
     const [found] = await this.#change.execute(sql, ['varchar']);
     if (found === undefined) return UNCHANGED;
-    if (!this.#isPending(input)) return undefined;
     throw step.errorFor(String(found[0] ?? ''), file);
   }
 
@@ -151,16 +207,15 @@ export class ChangedObjects {
     let outcome: StepOutcome | undefined;
     try {
       const listed = kind === 'delete' ? (object.base ?? object).rows - object.rows : 0;
-      const rows = (await this.#find(step, this.#selectable(input), positionsPath)) - listed;
+      const rows =
+        countWithoutPositions(input, step) ??
+        (await this.#find(step, this.#selectable(input), positionsPath)) - listed;
       // Rows on a deletion list are still in the base file, and may be among those to erase.
       if (rows === 0 && !(isPermanent && listed > 0)) return UNCHANGED;
-      const write = async (requested: RowSelector['selection'], path = positionsPath) => {
-        const objects = await this.#write(input, {
-          path,
-          selection: requested,
-          changed: changedIn(object, step),
-          ...(requested === 'updated' && { dimensions: step.changedDimensions }),
-        });
+      const write: ObjectChange['write'] = async (selection, path = positionsPath, within) => {
+        const dimensions = selection === 'updated' && { dimensions: step.changedDimensions };
+        const named = { path, selection, changed: changedIn(object, step), ...dimensions };
+        const objects = await this.#write(input, named, within);
         if (objects === undefined) throw new ObjectReplaced();
         written.push(...objects);
         return objects;
@@ -258,7 +313,7 @@ export class ChangedObjects {
 
   async #updated(change: ObjectChange, path: string): Promise<StepOutcome> {
     const { step, object, rows, write, written, deletion } = change;
-    if (!this.#isPending(change)) throw new ObjectReplaced();
+    if (!this.#isNeeded(change)) throw new ObjectReplaced();
     const { schema } = this.#table();
     const updated = { schema, file: this.#fileOf(object), columns: object.columns, path };
     await validateUpdate(step, updated, this.#change.execute);
@@ -267,25 +322,32 @@ export class ChangedObjects {
     return deletion === undefined ? { ...outcome, added: all } : { ...outcome, deleted: all };
   }
 
-  /** The rows stay in their tile, which is possible only if it has all series of its time. */
   async #moved(change: ObjectChange, path: string): Promise<StepOutcome> {
-    const { step, object, rows, write, written, isSplit } = change;
-    if (!this.#isPending(change)) throw new ObjectReplaced();
-    if (isSplit) throw splitTileError();
+    const { step, object, rows, write, written, targets } = change;
+    if (!this.#isNeeded(change)) throw new ObjectReplaced();
     const updated = { table: this.#table(), file: this.#fileOf(object), path };
     const additions = await validateDimensions(step, updated, this.#change.execute);
     await this.#options.catalog.extendSchema(updated.table.id, additions);
-    const moved = await write('updated');
+    const moved: MovedRows[] = [];
+    let left = rows;
+    for (const target of targets) {
+      if (left === 0) break;
+      const objects = await write('updated', path, targets.length > 1 ? target : undefined);
+      const space = { spaceLo: target.spaceLo, spaceHi: target.spaceHi };
+      moved.push(...objects.map((each) => ({ object: each, space })));
+      left -= sumOf(objects, (each) => each.rows);
+    }
     // Rows with the same key have been merged.
-    if (sumOf(moved, (each) => each.rows) < rows) throw keyCollision();
-    const others = rows === object.rows ? [] : await write('others');
-    return { ...UNCHANGED, isChanged: true, rows, added: [...others, ...moved], moved, written };
+    if (left > 0) throw keyCollision();
+    const added = rows === object.rows ? [] : await write('others');
+    return { ...UNCHANGED, isChanged: true, rows, added, moved, written };
   }
 
   /** Resolves with undefined if the object has been replaced. */
   async #write(
     input: HeldInput,
     selection: RowSelector,
+    within: Rectangle | undefined,
   ): Promise<readonly TileObject[] | undefined> {
     const { step, object, held } = input;
     const isReturning = step.kind === 'undelete' && selection.selection === 'these';
@@ -294,11 +356,11 @@ export class ChangedObjects {
     const isOfBase = step.kind === 'delete' && selection.selection === 'others';
     const source = isOfBase ? (object.base ?? object) : object;
     return await this.#options.scheduler.between(async (work) => {
-      if (!this.#isPending(input)) return undefined;
+      if (!this.#isNeeded(input)) return undefined;
       return await work.objects.rewrite(
         { table: this.#table(), held },
         { ...source, columns },
-        selection,
+        { named: selection, within },
       );
     });
   }
@@ -313,13 +375,28 @@ export class ChangedObjects {
   }
 
   /** Returns the rows among which a step selects. Those that it rewrites are always all. */
-  #selectable({ object, visibility }: StepInput): FileOfRows {
+  #selectable({ object, visibility }: StepObject): FileOfRows {
     return this.#fileOf(visibility ? { ...object, visibility } : object);
   }
 
   #fileOf(object: TileObject): FileOfRows {
     return { ...this.#options.magnetic.readable(object), dimensions: object.dimensions };
   }
+}
+
+/** Returns the result of the search if the outcome needs no file with the matching positions. */
+function countWithoutPositions(
+  { object, matches }: StepInput,
+  { kind, countedFrom }: SelectedRows,
+): number | undefined {
+  if (matches === 'unknown') return undefined;
+  const isWhole = matches === object.rows && !object.base && object.minTime >= countedFrom;
+  return kind === 'undelete' || (kind === 'delete' && isWhole) ? matches : undefined;
+}
+
+export function isSmall(object: TileObject): boolean {
+  const { rows, bytes } = object.base ?? object;
+  return rows <= MUTATION_SMALL_OBJECT_ROWS_MAX && bytes <= MUTATION_SMALL_OBJECT_BYTES_MAX;
 }
 
 /** An UPDATE also clears the load id of its rows, so that undoing the load leaves them alone. */
@@ -341,6 +418,7 @@ interface ObjectChange extends StepInput {
   readonly write: (
     requested: RowSelector['selection'],
     path?: string,
+    within?: Rectangle,
   ) => Promise<readonly TileObject[]>;
   readonly written: TileObject[];
 }

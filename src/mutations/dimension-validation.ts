@@ -68,10 +68,3 @@ export async function validateDimensions(
 function invalid(reason: string): ServiceError {
   return validation(`UPDATE would store an invalid row. ${reason} Nothing was changed.`);
 }
-
-export function splitTileError(): ServiceError {
-  return validation(
-    'UPDATE cannot change the dimensions of rows in tiles that are split by series, as a cluster does at ' +
-      'high ingest rates. Copy them with INSERT … SELECT, and DELETE the old ones. Nothing was changed.',
-  );
-}

@@ -1,18 +1,29 @@
 /**
  * Applies the steps of a mutation to private copies of the tiles, and computes the difference that
- * one record then commits:
+ * is then committed:
  *
  *     tiles ─► step 1 ─► step 2 ─► … ─► tiles afterwards
  *       └────────────── difference ───────────┘
  *
- * The outcome of a step for an object is cached under the keys of all objects that it was computed
- * from. If background work replaces some of them, only those outcomes are computed again
- * (changed-objects.ts). This file does no I/O.
+ * A step needs two things of each object that may have its rows, which changed-objects.ts computes:
+ *
+ *     search    how many matching rows the object has; this depends on no other object
+ *     outcome   what replaces an object that has some; this may depend on others of its tile
+ *
+ * Both are cached under the keys of the objects that they were computed from, and a tile that is
+ * complete is cached as a whole. If background work replaces some objects, only what depends on
+ * them is computed again. This file does no I/O.
+ *
+ * A row with new dimensions may belong to another tile, if the tiles of its time are split by
+ * series. Moved rows therefore leave their tile as separate objects, one for each target, and join
+ * the targets before the next step.
  */
 
-import { assertDefined } from '../base/assert.ts';
+import { createHash } from 'node:crypto';
+import { assert, assertDefined } from '../base/assert.ts';
+import type { Nanos } from '../base/brand.ts';
 import { STALE_RANGES_MAX } from '../base/limits/views.ts';
-import { larger, smaller } from '../base/numbers/arithmetic.ts';
+import { larger, smaller, sumOf } from '../base/numbers/arithmetic.ts';
 import { unionOf } from '../base/numbers/intervals.ts';
 import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../base/rows/hidden-columns.ts';
 import { type MsRange, msRangeOf } from '../base/time/ms-ranges.ts';
@@ -27,6 +38,9 @@ import {
   canHold,
   type DeletedRows,
   deletedRowsToJson,
+  liesIn,
+  type Rectangle,
+  type SpaceRange,
   sealed,
   type Tile,
   type TileObject,
@@ -38,21 +52,41 @@ import type { RowsChange } from './change-rows.ts';
 import type { MutationStep } from './plan/plan-mutation.ts';
 
 /** An object that may contain rows matched by a step. */
-export interface StepInput {
+export interface StepObject {
   readonly step: MutationStep;
   readonly object: TileObject;
-  /** The cache key: identifies the step and all objects that the outcome depends on. */
+  /** The cache key: identifies the step and all objects that the result depends on. */
   readonly basis: string;
+  /** Present if the object holds deleted rows. */
+  readonly deletion?: DeletedRows;
+  /** Present if the step considers only some rows of the object. */
+  readonly visibility?: Visibility;
+}
+
+/** The number of an object's rows that match a step. */
+export type Matches = number | 'unknown';
+
+/** An object whose outcome is needed. */
+export interface StepInput extends StepObject {
+  readonly matches: Matches;
   /** Objects whose rows take precedence over deleted rows with the same key. */
   readonly others: readonly TileObject[];
   /** Objects that were deleted later. Their rows take precedence if they match the step too. */
   readonly newer: readonly TileObject[];
-  /** Present if the object holds deleted rows. */
-  readonly deletion?: DeletedRows;
-  /** Whether the object's tile has only some of the series of its time range. */
-  readonly isSplit: boolean;
-  /** Present if the step considers only some rows of the object. */
-  readonly visibility?: Visibility;
+  /** If the step moves rows, the rectangles of all tiles that they may belong to afterwards. */
+  readonly targets: readonly Rectangle[];
+}
+
+/** What one step still needs. */
+export interface PendingWork {
+  readonly searches: readonly StepObject[];
+  readonly inputs: readonly StepInput[];
+}
+
+export const NO_WORK: PendingWork = { searches: [], inputs: [] };
+
+export function sizeOf({ searches, inputs }: PendingWork): number {
+  return searches.length + inputs.length;
 }
 
 export interface StepOutcome {
@@ -65,15 +99,48 @@ export interface StepOutcome {
   readonly added: readonly TileObject[];
   /** Objects whose rows are kept as deleted. */
   readonly deleted: readonly TileObject[];
-  /** Those of `added` whose rows have new dimensions. */
-  readonly moved?: readonly TileObject[];
+  /** Objects whose rows have new dimensions. They are not among `added`. */
+  readonly moved?: readonly MovedRows[];
   /** The objects written for this outcome. */
   readonly written: readonly TileObject[];
 }
 
-type Outcomes = ReadonlyMap<string, StepOutcome>;
+export interface MovedRows {
+  readonly object: TileObject;
+  /** Contains the coordinates of all its series. */
+  readonly space: SpaceRange;
+}
+
 /** The time and mutation ID stored with deleted rows. */
 type Stamp = Omit<DeletedRows, 'object'>;
+
+/** Marks the rows that the mutation itself deletes, until the time of its commit is known. */
+const UNSTAMPED: Stamp = { atMs: -1 };
+
+/** A tile after one step. */
+interface AppliedStep {
+  /** It lacks the moved rows. */
+  readonly tile: Tile;
+  readonly rows: number;
+  readonly changed: readonly MsRange[];
+  readonly remainderOf: Readonly<Record<string, string>>;
+  /** Each has the key of its outcome. */
+  readonly moved: readonly (MovedRows & { readonly basis: string })[];
+}
+
+/** The tiles before the first step, each of them after each step, and after the last. */
+interface AppliedSteps {
+  readonly before: readonly Tile[];
+  readonly steps: readonly (readonly AppliedStep[])[];
+  readonly after: readonly Tile[];
+}
+
+export interface Difference {
+  readonly tiles: readonly TileDifference[];
+  /** The number of rows of each step. */
+  readonly rows: readonly number[];
+  readonly changed: readonly MsRange[];
+}
 
 /** Throws ResourceNotFoundException if the table has been deleted, or ManifestsNeeded. */
 export function tilesOf(
@@ -87,66 +154,193 @@ export function tilesOf(
 }
 
 /**
- * Returns the inputs that lack an outcome, for the first step that has any. The open statements of
- * the state must be those of the table that had not committed when the mutation began.
+ * The open statements of each state that is passed in must be those of the table that had not
+ * committed when the mutation began.
  */
-export function pendingInputs(
-  state: CatalogState,
-  change: RowsChange,
-  outcomes: Outcomes,
-): readonly StepInput[] {
-  let tiles = tilesOf(state, change);
-  const uncommitted = state.inserts.open;
-  const moved = movedBy(outcomes);
-  for (const [at, step] of change.steps.entries()) {
-    const inputs = tiles.map((tile) => inputsOf(tile, step, { at, moved, uncommitted }));
-    const pending = inputs.flat().filter(({ basis }) => !outcomes.has(basis));
-    if (pending.length > 0 || at === change.steps.length - 1) return pending;
-    tiles = tiles.map((tile, i) => applyStep(tile, inputs[i]!, outcomes, { atMs: 0 }).tile);
+export class MutationSteps {
+  readonly #change: RowsChange;
+  /** The results of searches, by their bases. */
+  readonly #matches = new Map<string, Matches>();
+  readonly #outcomes = new Map<string, StepOutcome>();
+  /** Outcomes whose moved rows no longer fit into the tiles. */
+  readonly #outdated: StepOutcome[] = [];
+  /** For each step, its results by the tile that it was given. */
+  readonly #applied: readonly WeakMap<Tile, AppliedStep>[];
+  /** The tiles with the moved rows that have joined them, by the tiles without these. */
+  readonly #joined = new WeakMap<Tile, { moved: readonly TileObject[]; tile: Tile }>();
+  readonly #moved = new Set<TileObject>();
+
+  constructor(change: RowsChange) {
+    this.#change = change;
+    this.#applied = change.steps.map(() => new WeakMap());
   }
-  return [];
+
+  /** All outcomes that have been computed, including those that are no longer needed. */
+  get outcomes(): readonly StepOutcome[] {
+    return [...this.#outcomes.values(), ...this.#outdated];
+  }
+
+  noteSearch({ basis }: StepObject, matches: Matches): void {
+    this.#matches.set(basis, matches);
+  }
+
+  noteOutcome({ basis }: StepInput, outcome: StepOutcome): void {
+    this.#outcomes.set(basis, outcome);
+    for (const { object } of outcome.moved ?? []) this.#moved.add(object);
+  }
+
+  /** Returns what the first incomplete step needs, for at most `countMax` objects. */
+  pending(state: CatalogState, countMax = Number.POSITIVE_INFINITY): PendingWork {
+    const applied = this.#applyAll(state, countMax);
+    return 'inputs' in applied ? applied : NO_WORK;
+  }
+
+  /** Nothing may be pending. */
+  difference(state: CatalogState, stamp: Stamp): Difference {
+    const applied = this.#applyAll(state, 1);
+    assert(!('inputs' in applied), 'all outcomes are known');
+    const { before, steps, after } = applied;
+    const tiles = before.flatMap((tile, at) => {
+      if (after[at] === tile) return [];
+      const remainderOf = Object.assign({}, ...steps.map((step) => step[at]!.remainderOf));
+      return tileDifference(tile, after[at]!, { remainderOf, stamp });
+    });
+    const changed = steps.flat().flatMap((each) => each.changed);
+    return {
+      tiles,
+      rows: steps.map((step) => sumOf(step, ({ rows }) => rows)),
+      changed: unionOf(changed, STALE_RANGES_MAX),
+    };
+  }
+
+  #applyAll(state: CatalogState, countMax: number): AppliedSteps | PendingWork {
+    const before = tilesOf(state, this.#change);
+    const steps: AppliedStep[][] = [];
+    let tiles = before;
+    for (const [at, step] of this.#change.steps.entries()) {
+      const applied = this.#applyToTiles(tiles, { at, step, state }, countMax);
+      if ('inputs' in applied) return applied;
+      const after = movesRows(step)
+        ? this.#withMovedRows(tiles, applied, { at, step, state })
+        : applied.map(({ tile }) => tile);
+      if (after === undefined) return this.#applyAll(state, countMax);
+      steps.push(applied);
+      tiles = after;
+    }
+    return { before, steps, after: tiles };
+  }
+
+  #applyToTiles(
+    tiles: readonly Tile[],
+    context: StepContext,
+    countMax: number,
+  ): AppliedStep[] | PendingWork {
+    const known = this.#applied[context.at]!;
+    const applied: AppliedStep[] = [];
+    const pending = { searches: [] as StepObject[], inputs: [] as StepInput[] };
+    for (const tile of tiles) {
+      if (sizeOf(pending) >= countMax) break;
+      const own = known.get(tile) ?? this.#applyToTile(tile, context, countMax - sizeOf(pending));
+      if ('inputs' in own) {
+        for (const search of own.searches) pending.searches.push(search);
+        for (const input of own.inputs) pending.inputs.push(input);
+      } else {
+        known.set(tile, own);
+        applied.push(own);
+      }
+    }
+    return sizeOf(pending) > 0 ? pending : applied;
+  }
+
+  #applyToTile(tile: Tile, context: StepContext, countMax: number): AppliedStep | PendingWork {
+    const candidates = candidatesOf(tile, context, this.#moved);
+    const searches = candidates.filter(({ basis }) => !this.#matches.has(basis));
+    if (searches.length > 0) return { searches: searches.slice(0, countMax), inputs: [] };
+    const matching = candidates.filter(({ basis }) => this.#matches.get(basis) !== 0);
+    const known: StepObject[] = [];
+    const inputs: StepInput[] = [];
+    for (const candidate of matching) {
+      if (inputs.length === countMax) break;
+      const rivals = rivalsOf(candidate, tile, matching);
+      const own = { ...candidate, basis: basisWith(candidate.basis, rivals) };
+      if (this.#outcomes.has(own.basis)) {
+        known.push(own);
+        continue;
+      }
+      const matches = this.#matches.get(candidate.basis)!;
+      inputs.push({ ...own, ...rivals, matches, targets: this.#targetsOf(own, tile, context) });
+    }
+    return inputs.length > 0 ? { searches: [], inputs } : applyStep(tile, known, this.#outcomes);
+  }
+
+  #targetsOf({ step, object }: StepObject, tile: Tile, { state }: StepContext): Rectangle[] {
+    if (!movesRows(step)) return [];
+    if (coversSpace(tile.rectangle, WHOLE_PLANE)) return [tile.rectangle];
+    const { table, request } = this.#change;
+    const fromTime = larger(object.minTime, request.fromTime) as Nanos;
+    const untilTime = smaller(object.maxTime + 1n, request.untilTime) as Nanos;
+    const { tiles } = prunedTiles(state.tiles, table, { ...request, fromTime, untilTime });
+    return tiles.map(({ rectangle }) => rectangle);
+  }
+
+  /**
+   * Adds the moved rows to their tiles. A target may have been cut or divided since its rows were
+   * written. Their outcome is then forgotten, and the result is undefined.
+   */
+  #withMovedRows(
+    sources: readonly Tile[],
+    applied: readonly AppliedStep[],
+    { at, state }: StepContext,
+  ): readonly Tile[] | undefined {
+    const arrivals = new Map(sources.map(({ id }) => [id, [] as TileObject[]]));
+    let areCurrent = true;
+    for (const [index, source] of sources.entries()) {
+      for (const rows of applied[index]!.moved) {
+        const target = tileFor(rows, source, state);
+        const joining = target && arrivals.get(target.id);
+        joining?.push(rows.object);
+        if (joining !== undefined) continue;
+        areCurrent = false;
+        this.#applied[at]!.delete(source);
+        const outcome = this.#outcomes.get(rows.basis);
+        if (outcome !== undefined) this.#outdated.push(outcome);
+        this.#outcomes.delete(rows.basis);
+      }
+    }
+    if (!areCurrent) return undefined;
+    return applied.map(({ tile }) => this.#joinedBy(tile, arrivals.get(tile.id)!));
+  }
+
+  /** Returns the same tile for the same arguments, because the next step caches by its identity. */
+  #joinedBy(tile: Tile, moved: readonly TileObject[]): Tile {
+    if (moved.length === 0) return tile;
+    const known = this.#joined.get(tile);
+    if (known?.moved.length === moved.length && moved.every((one, at) => one === known.moved[at]))
+      return known.tile;
+    const joined = sealed(tile, { generations: [], removed: [], added: moved });
+    this.#joined.set(tile, { moved, tile: joined });
+    return joined;
+  }
 }
 
-/**
- * Returns the changed tiles and times, and the number of rows of each step. No input may be
- * pending.
- */
-export function differenceOf(
-  state: CatalogState,
-  change: RowsChange,
-  outcomes: Outcomes,
-  stamp: Stamp,
-): {
-  readonly tiles: readonly TileDifference[];
-  readonly rows: readonly number[];
-  readonly changed: readonly MsRange[];
-} {
-  const rows = change.steps.map(() => 0);
-  const changed: MsRange[] = [];
-  const moved = movedBy(outcomes);
-  const tiles = tilesOf(state, change).flatMap((before) => {
-    let after = before;
-    const remainderOf: Record<string, string> = {};
-    for (const [at, step] of change.steps.entries()) {
-      const inputs = inputsOf(after, step, { at, moved, uncommitted: state.inserts.open });
-      for (const input of inputs) changed.push(...changedBy(input, outcomes));
-      const applied = applyStep(after, inputs, outcomes, stamp);
-      after = applied.tile;
-      rows[at]! += applied.rows;
-      Object.assign(remainderOf, applied.remainderOf);
-    }
-    return after === before ? [] : tileDifference(before, after, remainderOf);
-  });
-  return { tiles, rows, changed: unionOf(changed, STALE_RANGES_MAX) };
+/** Returns the tile that contains all of the moved rows, if there is one. */
+function tileFor({ object, space }: MovedRows, source: Tile, { tiles }: CatalogState) {
+  const contains = ({ rectangle }: Tile) =>
+    coversSpace(rectangle, space) && liesIn(object, rectangle);
+  if (contains(source)) return source;
+  const [timeLo, timeHi] = [object.minTime, (object.maxTime + 1n) as Nanos];
+  return tiles.within(source.table, { ...space, timeLo, timeHi }).find(contains);
+}
+
+function coversSpace(outer: SpaceRange, inner: SpaceRange): boolean {
+  return outer.spaceLo <= inner.spaceLo && inner.spaceHi <= outer.spaceHi;
 }
 
 /** Returns ranges that contain the rows which queries see differently after the step. */
 function changedBy(
-  { step, object, basis, deletion }: StepInput,
-  outcomes: Outcomes,
+  { step, object, deletion }: StepObject,
+  { added, deleted }: StepOutcome,
 ): readonly MsRange[] {
-  const { isChanged, added, deleted } = assertDefined(outcomes.get(basis), 'the outcome of a step');
-  if (!isChanged) return [];
   const objects = deletion !== undefined ? added : deleted.length > 0 ? deleted : [object];
   const { fromTime, untilTime } = step.request;
   return objects.map(({ minTime, maxTime }) =>
@@ -154,111 +348,137 @@ function changedBy(
   );
 }
 
-function movedBy(outcomes: Outcomes): ReadonlySet<TileObject> {
-  return new Set([...outcomes.values()].flatMap(({ moved = [] }) => moved));
-}
-
 interface StepContext {
+  readonly step: MutationStep;
   /** The position of the step among those of the mutation. */
   readonly at: number;
-  readonly moved: ReadonlySet<TileObject>;
-  readonly uncommitted: readonly OpenInsert[];
+  readonly state: CatalogState;
 }
 
-function inputsOf(tile: Tile, step: MutationStep, context: StepContext): readonly StepInput[] {
-  const { at, uncommitted } = context;
+/** Returns the objects that may have rows of the step. Their bases are those of their searches. */
+function candidatesOf(
+  tile: Tile,
+  { step, at, state }: StepContext,
+  moved: ReadonlySet<TileObject>,
+): readonly StepObject[] {
+  const uncommitted = state.inserts.open;
   const skips = step.kind !== 'check' && step.skipsUncommitted && uncommitted.length > 0;
   const committed = skips ? { uncommitted: uncommitted.map(({ id }) => id) } : undefined;
-  const { spaceLo, spaceHi } = tile.rectangle;
-  const isSplit = spaceLo !== WHOLE_PLANE.spaceLo || spaceHi !== WHOLE_PLANE.spaceHi;
-  return candidatesOf(tile, step, context)
+  return objectsFor(step, tile, { moved, uncommitted })
     .filter(({ object }) => canHold(object, step.request))
-    .map(({ object, deletion, ...competing }) => {
-      const overlaps = ({ minTime, maxTime }: TileObject) =>
-        minTime <= object.maxTime && object.minTime <= maxTime;
-      const others = competing.others.filter(overlaps);
-      const newer = competing.newer?.filter(overlaps) ?? [];
+    .map((found) => {
+      const { object, deletion } = found;
       // An object keeps its key when all its rows are deleted or restored.
-      const role = deletion === undefined ? 'current' : 'deleted';
-      const keys = [others, newer].map((objects) => objects.map(({ key }) => key).join());
-      const basis = [at, role, object.key, ...keys].join(';');
+      const basis = `${at};${deletion === undefined ? 'current' : 'deleted'};${object.key}`;
       const visibility = object.columns.includes(LOAD_COLUMN_ID) ? committed : undefined;
-      const input = { step, object, others, newer, basis, isSplit, ...(deletion && { deletion }) };
-      const own = competing.visibility ?? visibility;
-      return own === undefined ? input : { ...input, visibility: own };
+      return { step, basis, ...(visibility && { visibility }), ...found };
     });
 }
 
-type Candidate = Pick<StepInput, 'object' | 'others' | 'deletion' | 'visibility'> &
-  Partial<Pick<StepInput, 'newer'>>;
-
-function candidatesOf(
-  { objects, deleted = [] }: Tile,
+function objectsFor(
   step: MutationStep,
-  { moved, uncommitted }: StepContext,
-): readonly Candidate[] {
-  const current = objects.map((object) => ({ object, others: [] }));
-  const against = (others: readonly TileObject[]) => (deletion: DeletedRows) => {
-    return { object: deletion.object, others, deletion };
-  };
+  { objects, deleted = [] }: Tile,
+  known: { readonly moved: ReadonlySet<TileObject>; readonly uncommitted: readonly OpenInsert[] },
+): readonly Pick<StepObject, 'object' | 'deletion' | 'visibility'>[] {
+  const current = objects.map((object) => ({ object }));
+  const retained = deleted.map((deletion) => ({ object: deletion.object, deletion }));
   if (step.kind === 'check') {
-    if (step.among === 'current') return current;
-    if (step.among === 'locked') {
-      return deleted.flatMap((deletion) => {
-        const visibility = replacedRowsOf(deletion.object, uncommitted);
-        return visibility ? { ...against([])(deletion), visibility } : [];
-      });
+    switch (step.among) {
+      case 'current':
+        return current;
+      case 'moved':
+        return current.filter(({ object }) => known.moved.has(object));
+      case 'replaced':
+        return retained.filter(({ object }) => hasReplacedRows(object));
+      case 'locked':
+        return retained.flatMap((each) => {
+          const visibility = replacedRowsOf(each.object, known.uncommitted);
+          return visibility ? { ...each, visibility } : [];
+        });
     }
-    if (step.among === 'moved') {
-      const own = objects.filter((object) => moved.has(object));
-      return own.map((object) => ({ object, others: objects.filter((other) => other !== object) }));
-    }
-    return deleted.filter(({ object }) => hasReplacedRows(object)).map(against(objects));
   }
-  if (step.isPermanent || step.isConversion) return [...current, ...deleted.map(against([]))];
+  if (step.isPermanent || step.isConversion) return [...current, ...retained];
   if (step.kind !== 'undelete') return current;
-  if (step.deletedBy !== undefined) {
-    return deleted.filter(({ mutationId }) => mutationId === step.deletedBy).map(against(objects));
+  return retained.filter(({ object, deletion }) =>
+    step.deletedBy === undefined
+      ? hasReplacedRows(object) === step.namesReplaced
+      : deletion.mutationId === step.deletedBy,
+  );
+}
+
+type Rivals = Pick<StepInput, 'others' | 'newer'>;
+
+/** `matching` are the step's objects in the tile that may have a matching row, in their order. */
+function rivalsOf(own: StepObject, tile: Tile, matching: readonly StepObject[]): Rivals {
+  const { step, object, deletion } = own;
+  const overlapping = (objects: readonly TileObject[]) =>
+    objects.filter(
+      (other) =>
+        other !== object && other.minTime <= object.maxTime && object.minTime <= other.maxTime,
+    );
+  const hasRivals =
+    step.kind === 'check'
+      ? step.among === 'moved' || step.among === 'replaced'
+      : step.kind === 'undelete';
+  if (!hasRivals) return { others: [], newer: [] };
+  const others = overlapping(tile.objects);
+  if (step.kind === 'check' || step.deletedBy !== undefined) return { others, newer: [] };
+  // If a row was deleted twice, the later deletion wins. The lists are in deletion order.
+  if (!step.namesReplaced) {
+    const later = matching.slice(matching.indexOf(own) + 1).map((each) => each.object);
+    return { others, newer: overlapping(later) };
   }
-  // If a row was deleted twice, the later deletion wins. The list is in deletion order.
-  const alike = deleted.filter(({ object }) => hasReplacedRows(object) === step.namesReplaced);
-  return alike.map((deletion, at) => {
-    const later = alike.slice(at + 1).map(({ object }) => object);
-    if (step.namesReplaced) return against([...objects, ...later])(deletion);
-    const newer = later.filter((object) => canHold(object, step.request));
-    return { ...against(objects)(deletion), newer };
-  });
+  const { deleted = [] } = tile;
+  const later = deleted.slice(deleted.indexOf(deletion!) + 1).map((each) => each.object);
+  return { others: [...others, ...overlapping(later.filter(hasReplacedRows))], newer: [] };
+}
+
+/** The keys of the rivals are hashed, because there may be thousands for each object. */
+function basisWith(basis: string, { others, newer }: Rivals): string {
+  if (others.length + newer.length === 0) return basis;
+  const keys = [others, newer].map((objects) => objects.map(({ key }) => key).join());
+  return `${basis};${createHash('sha256').update(keys.join(';')).digest('base64')}`;
 }
 
 export function hasReplacedRows({ columns }: TileObject): boolean {
   return columns.includes(REPLACED_COLUMN_ID);
 }
 
-function applyStep(tile: Tile, inputs: readonly StepInput[], outcomes: Outcomes, stamp: Stamp) {
+function applyStep(
+  tile: Tile,
+  inputs: readonly StepObject[],
+  outcomes: ReadonlyMap<string, StepOutcome>,
+): AppliedStep {
   const removed: string[] = [];
   const added: TileObject[] = [];
   const deleted: DeletedRows[] = [];
   const remainderOf: Record<string, string> = {};
+  const changed: MsRange[] = [];
+  const moved: AppliedStep['moved'][number][] = [];
   let rows = 0;
-  for (const { object: input, basis, deletion } of inputs) {
+  for (const input of inputs) {
+    const { basis, deletion } = input;
     const outcome = assertDefined(outcomes.get(basis), 'the outcome of a step');
     if (!outcome.isChanged) continue;
     rows += outcome.rows;
-    removed.push(input.key);
+    changed.push(...changedBy(input, outcome));
+    removed.push(input.object.key);
     added.push(...outcome.added);
+    moved.push(...(outcome.moved ?? []).map((each) => ({ ...each, basis })));
     for (const object of outcome.deleted) {
-      deleted.push({ ...(deletion ?? stamp), object });
-      if (deletion !== undefined) remainderOf[object.key] = input.key;
+      deleted.push({ ...(deletion ?? UNSTAMPED), object });
+      if (deletion !== undefined) remainderOf[object.key] = input.object.key;
     }
   }
   const change = { generations: [], removed, added, deleted, remainderOf };
-  return { tile: removed.length === 0 ? tile : sealed(tile, change), rows, remainderOf };
+  const after = removed.length === 0 ? tile : sealed(tile, change);
+  return { tile: after, rows, changed, remainderOf, moved };
 }
 
 function tileDifference(
   before: Tile,
   after: Tile,
-  remainderOf: Readonly<Record<string, string>>,
+  { remainderOf, stamp }: Pick<AppliedStep, 'remainderOf'> & { readonly stamp: Stamp },
 ): TileDifference {
   const [deletedBefore, deletedAfter] = [before.deleted ?? [], after.deleted ?? []];
   const removed = [
@@ -269,7 +489,9 @@ function tileDifference(
     tile: before.id,
     removed: removed.map(({ key }) => key),
     added: without(after.objects, before.objects).map(tileObjectToJson),
-    deleted: without(deletedAfter, deletedBefore).map((rows) => deletedRowsToJson(rows)),
+    deleted: without(deletedAfter, deletedBefore).map((rows) =>
+      deletedRowsToJson(rows.atMs === UNSTAMPED.atMs ? { ...rows, ...stamp } : rows),
+    ),
     ...(Object.keys(remainderOf).length > 0 && { remainderOf }),
   };
 }

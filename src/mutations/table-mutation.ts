@@ -2,11 +2,20 @@
  * Prepares the part of a mutation that concerns one table. It computes the outcome of each object
  * that may match (mutation-steps.ts, changed-objects.ts), and builds the commit for any later
  * state that has no other such objects. transactions/commit-changes.ts records it.
+ *
+ * The work is done in rounds. Each takes some hundred pending objects from the latest state, so the
+ * cost of finding them is shared, and an object that is replaced meanwhile costs only its own work.
  */
 
 import { assertDefined } from '../base/assert.ts';
 import type { LogIndex, TileId } from '../base/brand.ts';
+import { allEnded } from '../base/concurrency/all-ended.ts';
 import { RowsLocked, ServiceError, validation } from '../base/errors.ts';
+import {
+  MUTATION_OBJECTS_AT_ONCE_MAX,
+  MUTATION_ROUND_OBJECTS_MAX,
+  MUTATION_ROUND_ROWS_MAX,
+} from '../base/limits/write.ts';
 import { type MsRange, msRangeOf } from '../base/time/ms-ranges.ts';
 import {
   ATTRIBUTE_COLUMN_FIRST,
@@ -24,7 +33,7 @@ import {
 } from '../catalog/api.ts';
 import type { Clock } from '../host/clock.ts';
 import type { Timers } from '../host/timers.ts';
-import type { MagneticSnapshot } from '../magnetic/api.ts';
+import type { MagneticSnapshot, ObjectHold } from '../magnetic/api.ts';
 import type { MemoryStore } from '../memory/api.ts';
 import { RunFailure } from '../operators/api.ts';
 import {
@@ -35,13 +44,16 @@ import {
   type TileObject,
 } from '../tiles/api.ts';
 import type { RowsChange } from './change-rows.ts';
-import { ChangedObjects, type ChangedObjectsOptions } from './changed-objects.ts';
+import { ChangedObjects, type ChangedObjectsOptions, isSmall } from './changed-objects.ts';
 import {
-  differenceOf,
+  type Difference,
+  MutationSteps,
   movesRows,
-  pendingInputs,
+  NO_WORK,
+  type PendingWork,
   type StepInput,
-  type StepOutcome,
+  type StepObject,
+  sizeOf,
   tilesOf,
 } from './mutation-steps.ts';
 import { measureInUse } from './plan/plan-mutation.ts';
@@ -90,8 +102,7 @@ export class TableMutation {
   readonly #statement: Statement;
   readonly #objects: ChangedObjects;
   readonly #loaded: LoadedManifests;
-  /** The computed outcomes, keyed by StepInput.basis. */
-  readonly #outcomes = new Map<string, StepOutcome>();
+  #steps: MutationSteps;
   /** The schema and the epochs with which the outcomes were computed. */
   #read: ReadSet | undefined;
   /** The position in the metadata log at which it began. */
@@ -103,9 +114,8 @@ export class TableMutation {
     this.#statement = statement;
     this.#position = options.catalog.position;
     this.#loaded = options.magnetic.manifests.newReader();
-    this.#objects = new ChangedObjects(options, change, (input) =>
-      this.#pending(options.catalog.state).some(({ basis }) => basis === input.basis),
-    );
+    this.#steps = new MutationSteps(change);
+    this.#objects = new ChangedObjects(options, change, (input) => this.#isWorthComputing(input));
   }
 
   sealHotRows(): Promise<void> {
@@ -117,10 +127,10 @@ export class TableMutation {
     this.#retireUnreferenced(committed?.commit, this.#change.replacement?.objects);
   }
 
-  /** Returns the inputs that still need an outcome. Throws if the statement no longer applies. */
-  #pending(state: CatalogState): readonly StepInput[] {
-    if (this.#statement.isDone(state)) return [];
-    const pending = pendingInputs(this.#seenIn(state), this.#change, this.#outcomes);
+  /** Returns what still has to be computed. Throws if the statement no longer applies. */
+  #pending(state: CatalogState, countMax?: number): PendingWork {
+    if (this.#statement.isDone(state)) return NO_WORK;
+    const pending = this.#steps.pending(this.#seenIn(state), countMax);
     this.checkTargets(state);
     this.#checkInserts(state);
     return pending;
@@ -198,33 +208,90 @@ export class TableMutation {
       throw replacedRowsGone(replacing[0]);
   }
 
-  /** Computes outcomes until no input is pending. */
+  /** Computes outcomes until nothing is pending. */
   async computeOutcomes(): Promise<void> {
     const { magnetic, catalog } = this.#options;
-    while (await magnetic.reading(catalog, (snapshot) => this.#computeNext(snapshot)));
+    while (await magnetic.reading(catalog, (snapshot) => this.#computeRound(snapshot)));
   }
 
-  /** Resolves with false if no input is pending. */
-  async #computeNext(snapshot: MagneticSnapshot<CatalogState>): Promise<boolean> {
+  /** Resolves with false if nothing is pending. */
+  async #computeRound(held: MagneticSnapshot<CatalogState>): Promise<boolean> {
     this.#checkSignal();
-    const { state } = snapshot;
-    if (!state.tables.has(this.#change.table.id)) throw missingTable(this.#change.table.name);
+    const { state } = held;
+    const table = state.tables.get(this.#change.table.id);
+    if (table === undefined) throw missingTable(this.#change.table.name);
     this.#refreshRead(state);
-    const [next] = this.#pending(state);
-    if (next === undefined) return false;
-    const { dimensions } = state.tables.get(this.#change.table.id)!.schema;
+    const pending = this.#pending(state, MUTATION_ROUND_OBJECTS_MAX);
+    const { dimensions } = table.schema;
     const isUnplanned = (id: number) => this.#change.absentDimensions?.includes(dimensions[id]!);
-    if (next.object.dimensions.some(isUnplanned)) throw busyError();
-    const outcome = await this.#objects.outcomeOf({ ...next, held: snapshot });
-    if (outcome !== undefined) this.#outcomes.set(next.basis, outcome);
-    return true;
+    if (pending.searches.some(({ object }) => object.dimensions.some(isUnplanned)))
+      throw busyError();
+    for (const group of this.#objects.searchGroups(pending.searches)) {
+      const found = await this.#unlessOutdated(group, () => this.#objects.search(group, held));
+      for (const [at, matches] of found?.entries() ?? [])
+        this.#steps.noteSearch(group[at]!, matches);
+    }
+    const small = pending.inputs.filter(({ object }) => isSmall(object));
+    await this.#computeAll(small, held);
+    // The snapshot delays garbage collection, so a round ends after a few large objects.
+    let rows = 0;
+    for (const input of pending.inputs.filter(({ object }) => !isSmall(object))) {
+      if (rows >= MUTATION_ROUND_ROWS_MAX) break;
+      await this.#computeAll([input], held);
+      rows += input.object.rows;
+    }
+    return sizeOf(pending) > 0;
+  }
+
+  /** A small object mostly waits for threads and for the store, so several are changed at once. */
+  async #computeAll(inputs: readonly StepInput[], held: ObjectHold): Promise<void> {
+    const waiting = inputs.toReversed();
+    const work = async (): Promise<void> => {
+      try {
+        for (let input = waiting.pop(); input !== undefined; input = waiting.pop()) {
+          const own = { ...input, held };
+          const outcome = await this.#unlessOutdated([own], () => this.#objects.outcomeOf(own));
+          if (outcome !== undefined) this.#steps.noteOutcome(own, outcome);
+        }
+      } finally {
+        waiting.length = 0;
+      }
+    };
+    await allEnded(Array.from({ length: MUTATION_OBJECTS_AT_ONCE_MAX }, work));
+  }
+
+  /** Ignores a failure if other work has replaced an object, whose rows may be different now. */
+  async #unlessOutdated<T>(
+    objects: readonly StepObject[],
+    compute: () => Promise<T>,
+  ): Promise<T | undefined> {
+    try {
+      return await compute();
+    } catch (error) {
+      if (!(error instanceof ServiceError || error instanceof RunFailure)) throw error;
+      const { searches, inputs } = this.#pending(this.#options.catalog.state);
+      const needed = new Set([...searches, ...inputs].map(({ basis }) => basis));
+      if (objects.every(({ basis }) => needed.has(basis))) throw error;
+      return undefined;
+    }
+  }
+
+  /** A quick test that may err towards true. Throws if the statement no longer applies. */
+  #isWorthComputing({ object }: StepObject): boolean {
+    const { catalog, magnetic } = this.#options;
+    const { state } = catalog;
+    this.#checkSignal();
+    if (this.#statement.isDone(state)) return false;
+    if (!state.tables.has(this.#change.table.id)) throw missingTable(this.#change.table.name);
+    this.checkTargets(state);
+    return !magnetic.isRetired(object.key);
   }
 
   /** After a fence the garbage collector may delete all objects that were written so far. */
   #refreshRead(state: CatalogState): void {
     if (this.#read !== undefined && !areEpochsCurrent(state, this.#read)) {
       this.#retireUnreferenced(undefined);
-      this.#outcomes.clear();
+      this.#steps = new MutationSteps(this.#change);
     }
     this.#read = readSetOf(state, { table: this.#change.table.id, tiles: [] });
   }
@@ -243,7 +310,7 @@ export class TableMutation {
 
   /** Returns undefined if there are rows whose outcome is not known. */
   decide(state: CatalogState, stamp: Stamp): Decision | undefined {
-    if (this.#pending(state).length > 0) return undefined;
+    if (sizeOf(this.#pending(state, 1)) > 0) return undefined;
     const { droppedMeasure, typeChange } = this.#change;
     if (typeChange !== undefined && hasGenerations(state, typeChange)) return undefined;
     const isWritten = () => residentTiles(state, this.#change).flatMap(generationsOf).length > 0;
@@ -255,7 +322,8 @@ export class TableMutation {
       if (owned.some((tile) => hasHotRows(this.#options.memory, tile, this.#change)))
         throw measureInUse(droppedMeasure);
     }
-    const decision = decide(this.#seenIn(state), this.#change, this.#outcomes, stamp);
+    const difference = this.#steps.difference(this.#seenIn(state), stamp);
+    const decision = decide(state, this.#change, difference, stamp);
     const { commit, isEmpty } = decision;
     if (isEmpty) return decision;
     const offloaded = this.#manifestsChangedBy(commit, state);
@@ -275,9 +343,7 @@ export class TableMutation {
         [...added, ...deleted.map(([, object]) => object)].map(([, key]) => key),
       ),
     );
-    const written = [...this.#outcomes.values()]
-      .flatMap((outcome) => outcome.written)
-      .concat(others);
+    const written = this.#steps.outcomes.flatMap((outcome) => outcome.written).concat(others);
     this.#options.scheduler.retire(written.filter(({ key }) => !referenced.has(key)));
   }
 
@@ -286,7 +352,7 @@ export class TableMutation {
     const { kind, table, steps } = this.#change;
     const namesReplaced = steps.some((step) => step.kind === 'undelete' && step.namesReplaced);
     if (kind !== 'undelete' || namesReplaced) return;
-    if ([...this.#outcomes.values()].some(({ isBlocked }) => isBlocked)) return;
+    if (this.#steps.outcomes.some(({ isBlocked }) => isBlocked)) return;
     const { changes } = this.#options.catalog.state;
     if (!changes.some(({ purged }) => purged === table.id)) return;
     throw validation(
@@ -302,15 +368,10 @@ export class TableMutation {
 function decide(
   state: CatalogState,
   change: RowsChange,
-  outcomes: ReadonlyMap<string, StepOutcome>,
+  { tiles, rows: stepRows, changed }: Difference,
   { mutationId, atMs }: Stamp,
 ): Decision {
   const { kind, table, isPermanent, droppedMeasure, replacement, typeChange } = change;
-  const {
-    tiles,
-    rows: stepRows,
-    changed,
-  } = differenceOf(state, change, outcomes, { atMs, mutationId });
   const counts = stepRows.filter((_, at) => change.steps[at]?.kind !== 'check');
   const [rows = 0, restoredRows = 0] = counts;
   const done = { kind: 'mutation-committed', rows, atMs, mutationId, tiles } as const;

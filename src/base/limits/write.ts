@@ -61,6 +61,18 @@ export const FUTURE_DAYS_MAX = 73_000;
 export const ROLLBACK_PART_BYTES = 200_000;
 /** Time for which a single server delays its start for rollbacks. They continue while it serves. */
 export const RECOVERY_AT_START_MS_MAX = 10_000;
+/** Objects that a mutation takes from one state of the catalog, and searches with one query. */
+export const MUTATION_ROUND_OBJECTS_MAX = 512;
+/** Rows of large objects after which it takes the next state, which is a few seconds of work. */
+export const MUTATION_ROUND_ROWS_MAX = 2_000_000;
+/**
+ * An object with at most this many rows and bytes takes less time to read than a query takes to
+ * start. A mutation searches such objects together, and changes several of them at once.
+ */
+export const MUTATION_SMALL_OBJECT_ROWS_MAX = 16_384;
+export const MUTATION_SMALL_OBJECT_BYTES_MAX = 256 * 1024;
+/** With this many, the query workers, the sealing thread and the store all have work. */
+export const MUTATION_OBJECTS_AT_ONCE_MAX = 4;
 /** Attempts of a mutation whose objects are replaced concurrently. */
 export const CHANGE_TRIES_MAX = 20;
 /**

@@ -12,7 +12,7 @@ export interface FileChecksum {
 export async function fileChecksum(disk: Disk, path: string): Promise<FileChecksum> {
   const file = await disk.open(path, 'read');
   try {
-    const chunk = new Uint8Array(READ_BYTES);
+    const chunk = new Uint8Array(Math.min(READ_BYTES, (await file.size()) + 1));
     let bytes = 0;
     let sum = 0;
     for (;;) {

@@ -18,7 +18,7 @@ import type { MsRange } from '../../base/time/ms-ranges.ts';
 import { type Footer, footerBytes, footerOf, movedBy } from '../../codecs/parquet/api.ts';
 import { createWhole, type Disk, readWhole, removeIfThere } from '../../host/files/disk.ts';
 import {
-  listedRows,
+  listedPositions,
   objectSource,
   objectsRelation,
   type ReadableObject,
@@ -99,7 +99,7 @@ export function omittedRowsStatement(
   const invisible = visible.map(({ text }) => ` OR NOT (${text})`).join('');
   const columns = [time, ...visible.map(({ column }) => column)];
   const source = objectSource([object.base ?? object], columns, ['file_row_number = true']);
-  const listed = object.base ? ` OR pos IN (${listedRows(object.path)})` : '';
+  const listed = object.base ? ` OR pos IN (${listedPositions(object.path)})` : '';
   return (
     `COPY (SELECT ${textLiteral(location)} AS file_path, file_row_number AS pos FROM ${source} ` +
     `WHERE raw_time < ${timeLiteral(before)}${later}${ranges}${listed}${invisible} ORDER BY pos) TO ${plainLiteral(path)} ` +

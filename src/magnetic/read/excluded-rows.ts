@@ -8,7 +8,7 @@ import { type FileAccess, ObjectReader } from './object-reader.ts';
 import type { ReadableObject } from './read-objects.ts';
 import { invisibleRows, visibilityConditions } from './visible-rows.ts';
 
-/** The only column of a deletion list has no field id. */
+/** The positions in a deletion list or a position file have no field id. */
 const POSITIONS = 0;
 
 /** Resolves with 1 for each row that is excluded, or with undefined if none can be. */
@@ -16,8 +16,7 @@ export async function excludedRows(
   { path, base, visibility }: Pick<ReadableObject, 'path' | 'base' | 'visibility'>,
   access: FileAccess = {},
 ): Promise<Uint8Array | undefined> {
-  const isDeleted =
-    base && (await ObjectReader.with(path, async (list) => deletedRows(list, base.rows), access));
+  const isDeleted = base && (await listedRows(path, base.rows, access));
   if (visibility === undefined) return isDeleted;
   const fields = visibilityConditions(visibility).map(({ column }) => column.fieldId);
   const read = (file: ObjectReader) => invisibleRows(file, visibility);
@@ -28,8 +27,15 @@ export async function excludedRows(
   return isDeleted ? isInvisible.map((flag, row) => flag | isDeleted[row]!) : isInvisible;
 }
 
-/** Returns 1 for each position in a deletion list, whose base has this many rows. */
-function deletedRows(list: ObjectReader, rows: number): Uint8Array {
+/**
+ * Resolves with 1 for each position in a deletion list or a position file, whose object has this
+ * many rows.
+ */
+export function listedRows(path: string, rows: number, access?: FileAccess): Promise<Uint8Array> {
+  return ObjectReader.with(path, async (list) => flagsOf(list, rows), access);
+}
+
+function flagsOf(list: ObjectReader, rows: number): Uint8Array {
   const isDeleted = new Uint8Array(rows);
   for (const group of list.groups) {
     const count = group.until - group.from;

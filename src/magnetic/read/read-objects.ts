@@ -55,6 +55,11 @@ export interface ObjectsRead {
   readonly isUnjoined?: boolean;
   /** A further column, `position`, says where each row is in its object. */
   readonly hasPositions?: true;
+  /**
+   * A further column, `position`, has the index of each row's object instead. The objects must have
+   * the same visibility, and either all or none of them must be deletion lists.
+   */
+  readonly hasObjectIndexes?: true;
   /** A position file to apply; only for a single object. */
   readonly named?: RowSelector;
 }
@@ -91,6 +96,7 @@ export function objectsRelation(read: ObjectsRead): string | undefined {
       .get(key)!
       .push(object);
   }
+  assert(!read.hasObjectIndexes || alike.size <= 1, 'numbered objects are read alike');
   const selects = [...alike.values()].map((objects) => selectOf({ ...read, objects }));
   return selects.length === 0 ? undefined : selects.join(' UNION ALL ');
 }
@@ -170,9 +176,10 @@ function selectOf(read: ObjectsRead): string {
       column,
     ]),
   );
-  const { hasPositions, named } = read;
+  const { hasPositions, hasObjectIndexes, named } = read;
   const items = columns.map((column) => `${valueText(column, named)} AS ${column.name}`);
   if (hasPositions) items.push('file_row_number AS position');
+  if (hasObjectIndexes) items.push('CAST(o.file_index AS BIGINT) AS position');
   const isNumbered = Boolean(hasPositions || named || base);
   const files = objectSource(
     objects,
@@ -185,7 +192,7 @@ function selectOf(read: ObjectsRead): string {
     [...stored.values()].map((each) => [storedName(each), each.type]),
   );
   if (isNumbered) types.set('file_row_number', 'BIGINT');
-  if (base) types.set('file_index', 'UBIGINT');
+  if (base || hasObjectIndexes) types.set('file_index', 'UBIGINT');
   const expected = factor * sumOf(objects, ({ rows }) => rows);
   const source = read.isUnjoined && !named && !base ? files : withEstimate(files, types, expected);
   return (
@@ -262,15 +269,18 @@ export function positionsStatement(
     ...changed.map((id) => `new_c${id}`),
   ];
   const rows = `SELECT * FROM (${select}) AS n(${names.join(', ')})`;
-  const listed = list === undefined ? '' : ` UNION ALL ${listedRows(list)}`;
+  const listed = list === undefined ? '' : ` UNION ALL ${listedPositions(list)}`;
   // Ascending positions are delta-encoded, and take at most a byte each.
   const format = 'FORMAT parquet, PARQUET_VERSION v2, CODEC zstd';
+  // ObjectReader finds the positions as the only column without a field id.
+  const ids = names.slice(1).map((name, at) => `${name}: ${at + 1}`);
+  const fields = ids.length === 0 ? '' : `, FIELD_IDS {${ids.join(', ')}}`;
   const all = `SELECT * REPLACE (${optionalColumn('position', 'position')}) FROM (${rows}${listed})`;
-  return `COPY (${all} ORDER BY position) TO ${plainLiteral(path)} (${format})`;
+  return `COPY (${all} ORDER BY position) TO ${plainLiteral(path)} (${format}${fields})`;
 }
 
 /** A SELECT of the positions in a deletion list. */
-export function listedRows(list: string): string {
+export function listedPositions(list: string): string {
   return `SELECT position FROM read_parquet(${plainLiteral(list)}, hive_partitioning = false)`;
 }
 

@@ -17,12 +17,13 @@ import {
   rejectedRecords,
 } from '../../magnetic/api.ts';
 import type { MemoryStore, TileSnapshot } from '../../memory/api.ts';
-import { type Slot, type TileObject, tileObjectToJson } from '../../tiles/api.ts';
+import { type Rectangle, type Slot, type TileObject, tileObjectToJson } from '../../tiles/api.ts';
 import type { CrashPoint } from '../crash-points.ts';
 import type { TileTaskMetrics } from '../metrics.ts';
 import type { TileSettings } from '../policy/tile-settings.ts';
 import type { HeldTile, SealRecord, TileCommits } from '../scheduler/tile-commits.ts';
 import type { SealJob, SealResult } from '../seal/seal-protocol.ts';
+import type { TargetTile } from '../seal/target-rows.ts';
 import { changedTimes } from './changed-times.ts';
 import { planSeal, type SealPlan } from './plan-seal.ts';
 import type { RemoteCompaction } from './remote-compaction.ts';
@@ -102,17 +103,19 @@ export class ObjectReplacer {
 
   /**
    * Writes the selected rows of an object as new objects. No tile references them yet: the caller
-   * must commit or retire them. `table` must not be older than the object.
+   * must commit or retire them. `table` must not be older than the object. With `within`, only the
+   * rows are written whose series and times then lie in that rectangle.
    */
   async rewrite(
     { table, held }: Pick<HeldTile, 'table' | 'held'>,
     object: TileObject,
-    named: RowSelector,
+    { named, within }: { readonly named: RowSelector; readonly within?: Rectangle | undefined },
   ): Promise<readonly TileObject[]> {
     const columns = [...object.columns, ...(named.changed ?? [])];
     const source = { objects: [{ ...object, columns }], frozen: [] };
     const plan = planSeal({ table, tile: source, snapshots: [] });
-    return await this.#writeUnreferenced({ table, objects: [object], held, plan }, { named });
+    const selection = { named, target: within && targetTile(table, within) };
+    return await this.#writeUnreferenced({ table, objects: [object], held, plan }, selection);
   }
 
   /** Like rewrite(), but for rows that are in no generation. */
@@ -131,7 +134,7 @@ export class ObjectReplacer {
       held,
       plan,
     }: Pick<HeldTile, 'table' | 'held'> & { objects: readonly TileObject[]; plan: SealPlan },
-    selection: Pick<SealJob, 'named'>,
+    selection: Pick<SealJob, 'named' | 'target'>,
   ): Promise<readonly TileObject[]> {
     const { magnetic, settings, metrics } = this.#options;
     const job = assertDefined(
@@ -198,4 +201,13 @@ export class ObjectReplacer {
     const records = rejectedRecords({ schema: table.schema, layout, rows: rejected });
     await this.#options.reports.write(rejectedOf(table, records));
   }
+}
+
+function targetTile({ schema, partitionKey }: TableEntry, rectangle: Rectangle): TargetTile {
+  const seriesKeys = schema.dimensions.map((_, id) => assertDefined(schema.seriesKey(id), 'a key'));
+  if (partitionKey.kind === 'measure')
+    return { rectangle, seriesKeys, partitionKey: { kind: 'measure-name' } };
+  const dimensionId = schema.dimensionId(partitionKey.name);
+  const key = dimensionId === undefined ? undefined : ({ kind: 'dimension', dimensionId } as const);
+  return { rectangle, seriesKeys, partitionKey: key };
 }

@@ -22,12 +22,14 @@ import {
   updatedValues,
 } from '../../magnetic/api.ts';
 import type { RangeFilter, RowSource, VisitBlock } from './row-source.ts';
+import { rowsOutside, type TargetTile } from './target-rows.ts';
 
 export interface ObjectInput {
   readonly object: ReadableObject;
   /** All key columns that the object may have. */
   readonly keys: readonly KeyColumn[];
   readonly named?: RowSelector | undefined;
+  readonly target?: TargetTile | undefined;
   readonly keptFrom?: bigint | undefined;
   readonly fetch?: FetchFile | undefined;
   /** What may be read until fetchAll(). The default is all. */
@@ -54,7 +56,7 @@ export class ObjectSource implements RowSource {
 
   /** The caller must close the source. */
   static async open(engine: Engine, input: ObjectInput): Promise<ObjectSource> {
-    const { object, keys, named, keptFrom, fetch, parts } = input;
+    const { object, keys, named, target, keptFrom, fetch, parts } = input;
     const { path, rows } = object.base ?? object;
     const file = await ObjectReader.open(path, { fetch, parts });
     try {
@@ -62,7 +64,8 @@ export class ObjectSource implements RowSource {
       const source = new ObjectSource(engine, file, input);
       source.runStarts = await seriesStarts(file, keys);
       source.isExcluded = await excludedRows(object, { fetch });
-      if (named !== undefined) source.#apply(named, await source.#rowsIn(named.path));
+      if (named !== undefined) source.#apply(named, await listedRows(named.path, rows));
+      if (target !== undefined) source.#exclude(await rowsOutside(target, source, keys));
       if (keptFrom !== undefined) source.#exclude(await source.#rowsBefore(keptFrom));
       return source;
     } catch (error) {
@@ -145,15 +148,6 @@ export class ObjectSource implements RowSource {
     await this.read({ kind: 'time' }, (from, values) => {
       const { bigints: times } = viewOf(values, 'bigint');
       for (let row = 0; row < values.rows; row++) flags[from + row] = times[row]! < time ? 1 : 0;
-    });
-    return flags;
-  }
-
-  /** Returns a flag for each row, which is 1 if the position file lists it. */
-  async #rowsIn(path: string): Promise<Uint8Array> {
-    const flags = new Uint8Array(this.#file.rows);
-    await this.#stream(listedRows(path), (positions) => {
-      for (const position of positions) flags[Number(position)] = 1;
     });
     return flags;
   }

@@ -21,6 +21,7 @@ import type { SlabHandle, SnapshotDescriptor } from '../../memory/api.ts';
 import type { DecodedObject } from '../../operators/api.ts';
 import type { Slot } from '../../tiles/api.ts';
 import type { RecordBudget } from '../objects/record-budget.ts';
+import type { TargetTile } from './target-rows.ts';
 
 /** An object of the tile that overlaps the generations in time. */
 export interface SealedObject extends ReadableObject {
@@ -40,6 +41,8 @@ export interface SealJob {
   readonly objects: readonly SealedObject[];
   /** Selects the rows to write from the single input object. */
   readonly named?: RowSelector;
+  /** Selects those of the named rows that belong to this tile with their new dimensions. */
+  readonly target?: TargetTile | undefined;
   /** Earlier rows of the objects have expired, and are left out. */
   readonly keptFrom?: bigint | undefined;
   /** Rows before this time and the others go into different objects. */

@@ -144,7 +144,7 @@ class SealRun {
 
   /** Opens the objects that share a key with the generations, or all if there are no generations. */
   async #openObjects(pinObject: PinObject | undefined): Promise<void> {
-    const { objects, named, keptFrom, budget } = this.#job;
+    const { objects, named, target, keptFrom, budget } = this.#job;
     const isSeal = this.#generations.length > 0 && objects.length > 0;
     const hotKeys = isSeal ? await RowKeys.of(this.#generations, this.#keys) : undefined;
     for (const object of objects) {
@@ -153,6 +153,7 @@ class SealRun {
         object,
         keys: this.#keys,
         named,
+        target,
         keptFrom,
         fetch: pinObject && fetchBy(pinObject),
         parts: hotKeys && rowKeyParts(this.#job.layout),

@@ -50,7 +50,13 @@ import type { Replacement } from '../replacement.ts';
 import { requireFinalBins } from './final-bins.ts';
 import { planTypeChange } from './plan-type-change.ts';
 import type { RowTimes } from './selected-rows.ts';
-import { type FileOfRows, rowKeyOf, type SelectedRows, selectedRows } from './selected-rows.ts';
+import {
+  type FileOfRows,
+  rowKeyOf,
+  type Search,
+  type SelectedRows,
+  selectedRows,
+} from './selected-rows.ts';
 
 export interface Mutation {
   readonly kind: AnalysedChange['kind'] | NamedChange['kind'];
@@ -91,6 +97,8 @@ export interface Precondition {
   /** Returns a query of one varchar column. For other rows, `current` may have their keys. */
   sqlFor(object: FileOfRows, current: readonly FileOfRows[]): string;
   errorFor(value: string, object: FileOfRows): ServiceError;
+  /** Finds the objects for which that query may find a row. */
+  readonly searchIn?: Search | undefined;
 }
 
 /**
@@ -227,6 +235,10 @@ function notReplacedSince(id: string, request: RowBounds): Precondition {
     kind: 'check',
     among: 'replaced',
     request,
+    searchIn(objects) {
+      const all = objectsRelation({ objects, columns: [LOAD], hasObjectIndexes: true });
+      return `SELECT position, count(*) FROM (${all}) WHERE ${load} = ${literal} GROUP BY 1`;
+    },
     sqlFor(object, current) {
       const { key, isSame } = rowKeyOf([object, ...current]);
       const all = objectsRelation({ objects: [object], columns: [...key, LOAD, REPLACED_BY] });
@@ -247,12 +259,13 @@ function notReplacedSince(id: string, request: RowBounds): Precondition {
 }
 
 /** A rollback would restore such a row as it was, although the mutation has been acknowledged. */
-function isNotLocked({ request, existsIn }: SelectedRows): Precondition {
+function isNotLocked({ request, existsIn, searchIn }: SelectedRows): Precondition {
   return {
     kind: 'check',
     among: 'locked',
     request,
     sqlFor: existsIn,
+    searchIn,
     errorFor: (_, { visibility }) => new RowsLocked(visibility?.uncommitted ?? []),
   };
 }

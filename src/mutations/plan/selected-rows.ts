@@ -18,6 +18,7 @@ import { ALL_TIMES, type RowBounds } from '../../base/types.ts';
 import { retentionHorizon } from '../../catalog/api.ts';
 import {
   type ColumnContent,
+  type ObjectsRead,
   objectColumn,
   objectsRelation,
   positionsStatement,
@@ -26,7 +27,7 @@ import {
   textLiterals,
 } from '../../magnetic/api.ts';
 import { contentOf } from '../../operators/api.ts';
-import { type AnalysedChange, isStaged } from '../../query/analyse/api.ts';
+import { type AnalysedChange, isStaged, isVolatileCall, walk } from '../../query/analyse/api.ts';
 import { ScannedTable } from '../../query/execute/api.ts';
 import { lowerQuery, stagedFile, stagedValue } from '../../query/lower/api.ts';
 import { columnName, type PlanContext, planQuery, type ScanPlan } from '../../query/plan/api.ts';
@@ -39,6 +40,12 @@ export interface FileOfRows extends ReadableObject {
   /** Ids of the dimensions that its rows have. */
   readonly dimensions: readonly number[];
 }
+
+/**
+ * Returns a query with a row for each object that has rows of a step: its index, and their number.
+ * The objects are read alike (ObjectsRead.hasObjectIndexes).
+ */
+export type Search = (objects: readonly FileOfRows[]) => string;
 
 export interface SelectedRows {
   readonly kind: AnalysedChange['kind'];
@@ -64,6 +71,8 @@ export interface SelectedRows {
   readonly skipsUncommitted?: true;
   /** Returns a query of one varchar column, which has a row if the step selects one of the object. */
   existsIn(object: FileOfRows): string;
+  /** Absent if the statement may select other rows each time, as with random(). */
+  readonly searchIn: Search | undefined;
   /**
    * Returns SQL that writes the positions of the selected rows to a file and returns their count.
    * Rows that have the key of a row of `rivals` are excluded. For a DELETE, the file also includes
@@ -144,12 +153,16 @@ export function selectedRows(
   const staged = new Map(
     plan.scans.filter(isStaged).map((scan) => [scan.scan, stagedRows(scan, change)]),
   );
-  const selectIn = (object: FileOfRows) => {
-    const read = { objects: [object], columns: held, where: request, hasPositions: true } as const;
+  const selectFrom = (source: Omit<ObjectsRead, 'columns'>) => {
+    const read = { ...source, columns: held, where: request };
     const stored = assertDefined(objectsRelation(read), 'a relation');
     const own = `(SELECT ${items.join(', ')} FROM (${stored}))`;
     return renderSql(sql, (id) => staged.get(id) ?? own);
   };
+  const selectIn = (object: FileOfRows) => selectFrom({ objects: [object], hasPositions: true });
+  const searchIn: Search = (objects) =>
+    `SELECT position, count(*) FROM (${selectFrom({ objects, hasObjectIndexes: true })}) ` +
+    'AS s(position) GROUP BY 1';
   const selected: SelectedRows = {
     kind,
     request,
@@ -162,6 +175,7 @@ export function selectedRows(
     columns: [...scanned.measures.map(({ id }) => id), ...changed],
     namesReplaced: scanned.measures.some(({ id }) => id === REPLACED_COLUMN_ID),
     existsIn: (object) => `SELECT 'found' FROM (${selectIn(object)}) LIMIT 1`,
+    searchIn: isRepeatable(change.rows) ? searchIn : undefined,
     sqlFor(object, file, rivals) {
       const select = selectIn(object);
       if (kind === 'update')
@@ -185,6 +199,16 @@ function stagedRows({ columns }: ScanPlan, { stagedPath }: AnalysedChange): stri
   const items = columns.map(({ name, source }) => `${stagedValue(source)} AS ${name}`);
   const file = stagedFile(assertDefined(stagedPath, 'the file of staged rows'));
   return `(SELECT ${items.join(', ')} FROM ${file})`;
+}
+
+function isRepeatable(rows: AnalysedChange['rows']): boolean {
+  let isVolatile = false;
+  walk(rows, {
+    expression(each) {
+      isVolatile ||= isVolatileCall(each);
+    },
+  });
+  return !isVolatile;
 }
 
 /** Adds a column to a SELECT whose first column has positions in the object. */

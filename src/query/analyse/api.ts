@@ -396,5 +396,5 @@ function inferParameters(
 export { literal } from './build.ts';
 export { binnedColumn, withInstantBins } from './expressions/bin-grids.ts';
 export type { TableField } from './schema-lookup.ts';
-export { columnsUsedIn } from './tree.ts';
+export { columnsUsedIn, isVolatileCall, walk } from './tree.ts';
 export type { ColumnId, ScanColumn } from './typed.ts';

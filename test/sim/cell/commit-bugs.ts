@@ -113,7 +113,8 @@ function rewriteWithPlannedSchema({ member }: StartedMember): void {
     const rewrite = work.objects.rewrite.bind(work.objects);
     work.objects.rewrite = (source, object, named) => {
       const stale = [...planned].findLast(({ table }) => table.id === source.table.id)?.table;
-      if (stale === undefined || named.selection !== 'all') return rewrite(source, object, named);
+      if (stale === undefined || named.named.selection !== 'all')
+        return rewrite(source, object, named);
       // The newer dimensions are hidden from the assertion that would catch this bug.
       const dimensions = object.dimensions.filter((id) => id < stale.schema.dimensions.length);
       return rewrite({ ...source, table: stale }, { ...object, dimensions }, named);
