@@ -19,8 +19,15 @@ export const STATEMENT_TOKENS_MAX = 500_000;
  * protocol. Python reads no header line above 64 KiB.
  */
 export const PREPARED_PLAIN_CHARS_MAX = 64_000;
+/**
+ * Names, operations and literals in a statement that is longer than the Query API allows, apart from
+ * the literals of long VALUES lists. DuckDB needs several kilobytes to plan each. @public
+ */
+export const LONG_STATEMENT_NODES_MAX = 50_000;
 /** Values from which a VALUES list is passed to DuckDB as text, instead of as expressions. */
 export const PACKED_VALUES_MIN = 2000;
+/** Rows that such a list has at least, because each column takes several expressions. */
+export const PACKED_ROWS_MIN = 20;
 /** Rows on one page of a result, which is also the largest value of MaxRows. @public */
 export const QUERY_ROWS_PER_PAGE_MAX = 1000;
 /** JSON of one page of a result. A page may have fewer rows than MaxRows because of it. @public */

@@ -3,12 +3,13 @@
  * which takes seconds for the rows that a client inserts at once, and cannot be interrupted. So the
  * literals of a column become one string, which DuckDB splits and converts when the query runs:
  *
- *     VALUES (1, 'a'), (2, NULL)   ──►   SELECT unnest(string_split('1|2', '|')),
- *                                               unnest(string_split('a|~', '|'))
+ *     VALUES 1, NULL, abs(-3), 4   ──►   unnest(string_split('1|~0|~1|4', '|'))   and   [abs(-3)]
  *
- * The separator and the mark for NULL are control characters that no value of the column contains.
+ * A value that cannot be written as text remains an expression, in a list. Its text is then a mark
+ * and its position in that list, where position 0 yields NULL. The separator and the mark are really
+ * control characters, and a string that contains one of them is in the list too.
  */
-import { PACKED_VALUES_MIN } from '../../base/limits/query.ts';
+import { PACKED_ROWS_MIN, PACKED_VALUES_MIN } from '../../base/limits/query.ts';
 import { textLiteral } from '../../base/text/sql-quotes.ts';
 import type { Constants } from '../analyse/functions/overload.ts';
 import { isConstant } from '../analyse/tree.ts';
@@ -27,7 +28,8 @@ const PACKED_TYPES: ReadonlySet<SqlType['kind']> = new Set([
   'unknown',
 ]);
 
-const CONTROL_CHARACTERS = Array.from({ length: 31 }, (_, at) => String.fromCharCode(at + 1));
+const SEPARATOR = '\u001f';
+const MARK = '\u001e';
 
 /**
  * Returns a SELECT of the rows, or undefined if they are few or not constant. `lower` returns the
@@ -38,38 +40,47 @@ export function packedValues(
   constants: Constants,
   lower: (expression: Expression) => string,
 ): string | undefined {
-  if (rows.length < 2 || rows.length * columns.length < PACKED_VALUES_MIN) return undefined;
+  if (rows.length < PACKED_ROWS_MIN || rows.length * columns.length < PACKED_VALUES_MIN)
+    return undefined;
   if (!rows.every((row) => row.every(isConstant))) return undefined;
   const parts = columns.map(({ id, type }, at) => {
     const name = columnName(id);
     const values = rows.map((row) => row[at]!);
-    const packed = PACKED_TYPES.has(type.kind) ? pack(values, constants) : undefined;
-    const list = packed?.list ?? `[${values.map(lower).join(', ')}]`;
-    const value = packed ? `CAST(nullif(${name}, ${packed.mark}) AS ${physicalType(type)})` : name;
+    const { list, value } = PACKED_TYPES.has(type.kind)
+      ? pack(values, { name, type }, constants, lower)
+      : { list: `[${values.map(lower).join(', ')}]`, value: name };
     return { unnested: `unnest(${list}) AS ${name}`, converted: `${value} AS ${name}` };
   });
   const unnested = parts.map((part) => part.unnested).join(', ');
   return `SELECT ${parts.map((part) => part.converted).join(', ')} FROM (SELECT ${unnested})`;
 }
 
-/** Returns SQL for a list of the values' texts, and for the text that stands for NULL. */
-function pack(values: readonly Expression[], constants: Constants) {
-  const texts = values.map((value) => textOf(value, constants));
-  if (texts.includes(undefined)) return undefined;
-  const all = texts.join('');
-  const [separator, mark] = CONTROL_CHARACTERS.filter((each) => !all.includes(each));
-  if (separator === undefined || mark === undefined) return undefined;
-  const joined = texts.map((text) => text ?? mark).join(separator);
-  const list = `string_split(${textLiteral(joined)}, ${textLiteral(separator)})`;
-  return { list, mark: textLiteral(mark) };
+/** Returns SQL for a list of texts, and for the value that such a text in the column stands for. */
+function pack(
+  values: readonly Expression[],
+  { name, type }: { readonly name: string; readonly type: SqlType },
+  constants: Constants,
+  lower: (expression: Expression) => string,
+): { readonly list: string; readonly value: string } {
+  const others: string[] = [];
+  const texts = values.map((value) => {
+    if (isNull(value)) return `${MARK}0`;
+    return textOf(value, constants) ?? `${MARK}${others.push(lower(value))}`;
+  });
+  const physical = physicalType(type);
+  const other = `CAST([${others.join(', ')}] AS ${physical}[])[CAST(${name}[2:] AS BIGINT)]`;
+  return {
+    list: `string_split(${textLiteral(texts.join(SEPARATOR))}, '${SEPARATOR}')`,
+    value: `CASE WHEN starts_with(${name}, '${MARK}') THEN ${other} ELSE CAST(${name} AS ${physical}) END`,
+  };
 }
 
-/** Returns null for NULL, and undefined if only DuckDB can compute the value. */
-function textOf(expression: Expression, constants: Constants): string | null | undefined {
-  if (isNull(expression)) return null;
+/** Returns undefined if only DuckDB can compute the value, or its text would be misread. */
+function textOf(expression: Expression, constants: Constants): string | undefined {
   const value = fold(expression, constants);
   if (value === undefined) return undefined;
-  return Object.is(value, -0) ? '-0.0' : String(value);
+  const text = Object.is(value, -0) ? '-0.0' : String(value);
+  return text.includes(SEPARATOR) || text.includes(MARK) ? undefined : text;
 }
 
 function isNull(expression: Expression): boolean {

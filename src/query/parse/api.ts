@@ -6,8 +6,14 @@
  */
 
 import { runSteps, type Steps } from '../../base/concurrency/steps.ts';
-import { SQL_DEPTH_MAX } from '../../base/limits/query.ts';
-import type { Expression, Position } from './ast.ts';
+import { validation } from '../../base/errors.ts';
+import {
+  LONG_STATEMENT_NODES_MAX,
+  PACKED_ROWS_MIN,
+  QUERY_STRING_BYTES_MAX,
+  SQL_DEPTH_MAX,
+} from '../../base/limits/query.ts';
+import type { Expression, Position, Values } from './ast.ts';
 import type { AnyStatement } from './ast-definitions.ts';
 import { Cursor } from './cursor.ts';
 import { parseValue, parseExpression as readExpression } from './expressions.ts';
@@ -33,6 +39,7 @@ export function* parseInSteps(sql: string): Steps<AnyStatement> {
   const statement = parseWholeStatement(new Cursor(sql, GRAMMAR, tokens));
   yield;
   checkTreeDepth(statement);
+  if (sql.length > QUERY_STRING_BYTES_MAX) checkTreeSize(statement);
   return statement;
 }
 
@@ -72,6 +79,36 @@ function checkDepth(value: object, depth: number, outer: Position): void {
     const child = children[i];
     if (child !== at && isBranch(child)) checkDepth(child, isList ? depth : depth + 1, at);
   }
+}
+
+/** A statement may be longer than the Query API allows for its data, but not for its logic. */
+function checkTreeSize(statement: AnyStatement): void {
+  if (nodesIn(statement) <= LONG_STATEMENT_NODES_MAX) return;
+  throw validation(
+    `A statement above ${QUERY_STRING_BYTES_MAX} characters cannot have more than ` +
+      `${LONG_STATEMENT_NODES_MAX} names, operations and literals outside of VALUES lists. ` +
+      'Write a long list as IN (VALUES …), or divide the statement.',
+  );
+}
+
+/** The literals of a long VALUES list do not count (lower/packed-values.ts). */
+function nodesIn(value: object): number {
+  const { kind, rows } = value as Partial<Values>;
+  const children =
+    kind === 'values' && rows!.length >= PACKED_ROWS_MIN
+      ? rows!.flatMap((row) => (row.kind === 'row' ? row.items : row)).filter(isComputed)
+      : Object.values(value);
+  let count = Array.isArray(value) ? 0 : 1;
+  for (const child of children) if (isBranch(child)) count += nodesIn(child);
+  return count;
+}
+
+/** Clients write a negative number with a sign, and NULL perhaps with a cast. */
+function isComputed(value: Expression): boolean {
+  const inner = value.kind === 'unary' || value.kind === 'cast' ? value.operand : value;
+  return (
+    !inner.kind.endsWith('-literal') || (value.kind === 'cast' && inner.kind !== 'null-literal')
+  );
 }
 
 /** Whether the value is a node or a list of nodes, and not a position or a plain value. */

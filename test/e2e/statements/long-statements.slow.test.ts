@@ -1,6 +1,7 @@
 /** Statements of Trino clients that are as long as pandas and dbt make them, and longer ones. */
 import { beforeAll, expect, test } from 'vitest';
 import {
+  LONG_STATEMENT_NODES_MAX,
   PREPARED_PLAIN_CHARS_MAX,
   QUERY_STRING_BYTES_MAX,
   STATEMENT_TOKENS_MAX,
@@ -97,6 +98,16 @@ test('a statement above a limit is refused, and the message names the limit', as
   const ones = '1,'.repeat(TRINO_STATEMENT_BYTES_MAX / 2 - 100);
   for (const sql of [`VALUES ${ones}1`, `EXECUTE IMMEDIATE 'SELECT ?' USING ${ones}1`])
     expect((await call(sql)).error?.message).toContain(`more than ${STATEMENT_TOKENS_MAX} names`);
+});
+
+test('only literals in VALUES may be that many', async () => {
+  const numbers = list(LONG_STATEMENT_NODES_MAX, (at) => -100_000 - at);
+  for (const sql of [`SELECT 1 IN (${numbers})`, `VALUES ${numbers.map((each) => `abs(${each})`)}`])
+    expect((await call(sql)).error?.message).toContain('IN (VALUES …)');
+  const { rows } = await call(
+    `SELECT -100007 IN (VALUES ${numbers}), 7 IN (VALUES ${numbers}, abs(-7))`,
+  );
+  expect(rows).toEqual([[true, true]]);
 });
 
 test('a string may fill the statement', async () => {

@@ -6,7 +6,7 @@ import { assertNever } from '../../../base/assert.ts';
 import { NAMED_QUERIES_MAX } from '../../../base/limits/query.ts';
 import type * as ast from '../../parse/ast.ts';
 import { coerce } from '../build.ts';
-import { checkSetOperations } from '../complexity.ts';
+import { checkColumns, checkSetOperations } from '../complexity.ts';
 import {
   type AnalysedRelation,
   columnExpression,
@@ -115,6 +115,7 @@ function values(node: ast.Values, scope: QueryScope): AnalysedRelation {
     return fieldsOfRow(analyseExpression(row, env));
   });
   const [first = []] = rows;
+  checkColumns(first.length, node.at);
   for (const row of rows) {
     if (row.length === first.length) continue;
     const types = (each: readonly Expression[]) =>
