@@ -32,6 +32,7 @@ export const STEPS = [
   { name: 'types of the console', command: ['node', TSC, '-p', 'tsconfig.console.json'] },
   { name: 'WebAssembly', command: ['node', 'scripts/wasm.mjs', '--check'] },
   { name: 'layers', command: ['node', 'scripts/layers.mjs'] },
+  { name: 'private fields', command: ['node', 'scripts/private-fields.mjs'] },
   { name: 'dead code', command: ['knip', '--no-progress', ...KNIP_CACHE] },
 ];
 

@@ -110,7 +110,6 @@ export class TableSchema {
   /** The types for which the table has a measure_value::type column. */
   readonly scalarTypes: ReadonlySet<ScalarType>;
   readonly kind: TableKind;
-  readonly traits: TableTraits | undefined;
   readonly #fields: SchemaFields;
   #columns: readonly SchemaColumn[] | undefined;
   #columnsByName: ReadonlyMap<string, SchemaColumn> | undefined;
@@ -123,7 +122,6 @@ export class TableSchema {
     this.attributes = fields.attributes;
     this.scalarTypes = fields.scalarTypes;
     this.kind = fields.kind;
-    this.traits = fields.kind.toJson().traits;
   }
 
   static readonly empty = new TableSchema({
