@@ -233,7 +233,7 @@ export interface AccountCatalog {
   deleteTable(name: TableName): Promise<void>;
   /** Adds the descriptions that the table lacks, as far as it has space for them. */
   describeMetrics(name: TableName, metrics: readonly DescribedMetric[]): Promise<void>;
-  /** Lets the table and its markers have this many more names (unused-names.ts). */
+  /** Lets the table and its markers have this many more names (tables/unused-names.ts). */
   setUnusedNames(name: TableName, counts: NameCounts): Promise<void>;
   /** Permanently removes a soft-deleted table. */
   removeDroppedTable(id: TableId): Promise<void>;

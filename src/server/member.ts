@@ -6,9 +6,9 @@
  *                                                             → query workers started  ─┼→ ready
  *                                                             → warm-up                ─┘
  *
- * Production (server.ts) and the simulation (test/sim/cell) both call startMember(), so the
- * simulation has every feature that is wired here. To keep it so, this file and those that it calls
- * reach the machine only through Storage and Platform.
+ * Production (processes/server.ts) and the simulation (test/sim/cell) both call startMember(), so
+ * the simulation has every feature that is wired here. To keep it so, this file and those that it
+ * calls reach the machine only through Storage and Platform.
  */
 
 import type { AuditLog, Callers } from '../access/api.ts';

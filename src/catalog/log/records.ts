@@ -1,7 +1,7 @@
 /**
  * The records of the metadata log, as all releases have stored them. record-codec.ts converts them
- * to and from operations (operations.ts). Most kinds have the fields of their operation and a
- * version, so only the others are declared here.
+ * to and from operations (catalog/operations.ts). Most kinds have the fields of their operation and
+ * a version, so only the others are declared here.
  *
  * A released record kind never changes its meaning. A changed kind gets a new version, and the old
  * version remains readable. Earlier releases ignore unknown fields, but refuse unknown kinds and

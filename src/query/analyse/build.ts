@@ -20,7 +20,10 @@ export function nearestDouble(text: string, at?: Position, scale?: number): Expr
     : nearest;
 }
 
-/** The expression as a value of another type, which it must be coercible to (coercion.ts). */
+/**
+ * The expression as a value of another type, which it must be coercible to
+ * (expressions/coercion.ts).
+ */
 export function coerce(expression: Expression, type: SqlType): Expression {
   if (sameType(expression.type, type) && physicalType(expression.type) === physicalType(type)) {
     return expression;

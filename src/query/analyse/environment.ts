@@ -52,7 +52,7 @@ export interface Environment {
   /** The windows of the WINDOW clause, by name in lower case. */
   readonly windows?: ReadonlyMap<string, Window>;
   /**
-   * Analyses a sub-query. It is passed in because query.ts imports the files that analyse
+   * Analyses a sub-query. It is passed in because relations/query.ts imports the files that analyse
    * expressions.
    */
   readonly analyseQuery: (query: Query, scope: QueryScope) => AnalysedRelation;

@@ -45,7 +45,7 @@ export interface TableSchema {
   readonly kind?: TableKind;
   /** Whether rows have been appended beside others with the same key. */
   readonly hasSlots?: boolean;
-  /** Whether a hidden column orders the rows of one time (arrival-order.ts). */
+  /** Whether a hidden column orders the rows of one time (relations/arrival-order.ts). */
   readonly hasArrival?: boolean;
   /** The table's only measure name. */
   readonly defaultMeasureName?: string | undefined;
@@ -77,7 +77,7 @@ export interface SchemaLookup {
   table(database: string, table: string): TableSchema | undefined;
   /**
    * Returns undefined unless the name is that of a view. The query of a system view
-   * (catalog-views.ts) may omit rows for which `where` is not true.
+   * (query/resolve/system-views/catalog-views.ts) may omit rows for which `where` is not true.
    */
   view?(database: string, table: string, where?: Expression): ExpandedView | undefined;
   /** Returns the labels that the result of an expression can have. Throws if it is invalid. */

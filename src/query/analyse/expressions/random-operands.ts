@@ -22,7 +22,7 @@ import {
 import type { ColumnId, ComputedColumn, Expression, Relation } from '../typed.ts';
 import type { CallCollector } from './call-collector.ts';
 
-/** Users cannot call it. lower/expression.ts generates its SQL. */
+/** Users cannot call it. expression.ts generates its SQL. */
 export const WITH_VALUE = assertDefined(
   scalars({
     'with_value<T, U>(T, (T) -> U) -> U': {

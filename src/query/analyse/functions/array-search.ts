@@ -98,8 +98,8 @@ export function hashable(list: string, element: SqlType): string {
 
 /**
  * Arrays as sets: the result has each element once, in the order of the first array. The positions
- * of the elements to keep are found by hashing (functions/set-functions.ts), so that no operation
- * takes quadratic time. NULL counts as an element.
+ * of the elements to keep are found by hashing (query/functions/set-functions.ts), so that no
+ * operation takes quadratic time. NULL counts as an element.
  */
 export function distinctText(list: string, element: SqlType): string {
   return bound(list, (a) => pickedText(a, `fn_distinct_positions(${hashable(a, element)})`));

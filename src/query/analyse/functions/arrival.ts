@@ -1,7 +1,8 @@
 /**
- * The functions with which the analyser applies the order of arrival (arrival-order.ts). Statements
- * cannot name them. A row's arrival is the time at which it was appended to its table. It is always
- * positive, so 0 can stand for NULL, which the oldest rows have.
+ * The functions with which the analyser applies the order of arrival
+ * (query/analyse/relations/arrival-order.ts). Statements cannot name them. A row's arrival is the
+ * time at which it was appended to its table. It is always positive, so 0 can stand for NULL, which
+ * the oldest rows have.
  */
 import { assert } from '../../../base/assert.ts';
 import type { SortKey } from '../typed.ts';

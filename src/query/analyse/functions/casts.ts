@@ -1,7 +1,7 @@
 /**
- * Lowers casts to SQL for DuckDB. coercion.ts defines which casts are allowed, and implicit
- * coercions use the same SQL. TRY_CAST is TRY around the cast, so the SQL avoids coalesce(), which
- * gives wrong results inside DuckDB's TRY.
+ * Lowers casts to SQL for DuckDB. query/analyse/expressions/coercion.ts defines which casts are
+ * allowed, and implicit coercions use the same SQL. TRY_CAST is TRY around the cast, so the SQL
+ * avoids coalesce(), which gives wrong results inside DuckDB's TRY.
  *
  * A cast between types with the same physical form and meaning leaves the SQL unchanged.
  */

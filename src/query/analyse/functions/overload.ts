@@ -10,10 +10,10 @@
  *     (varchar, varchar, varchar...) -> varchar        the last parameter may repeat, or be absent
  *     <ANY>(varchar, ANY...) -> varchar                each such argument keeps its own type
  *
- * A lowering gets its arguments as SQL in physical form (types.ts). They are coerced to the types
- * of the parameters, and parenthesised where needed. The SQL must not repeat an argument, because
- * its length would then grow exponentially with nesting. `bound` (sql-text.ts) gives an argument a
- * name that can be repeated.
+ * A lowering gets its arguments as SQL in physical form (query/analyse/types.ts). They are coerced
+ * to the types of the parameters, and parenthesised where needed. The SQL must not repeat an
+ * argument, because its length would then grow exponentially with nesting. `bound` (sql-text.ts)
+ * gives an argument a name that can be repeated.
  */
 import { AssertionError } from '../../../base/assert.ts';
 import type { SqlType, TypeTrait } from '../types.ts';

@@ -1,6 +1,6 @@
 /**
  * Estimates the size of a value, and checks that memory is available before the value is built
- * (functions/size-functions.ts).
+ * (query/functions/size-functions.ts).
  *
  * Estimates are cheap: the bytes of a string, or the length of an array times the cell size. Nested
  * arrays are not counted, because their memory was checked when they were built.

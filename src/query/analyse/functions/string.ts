@@ -365,7 +365,7 @@ const replaceWithLambda = sql(([text = '', pattern = '', lambda = '']) =>
   }),
 );
 
-/** Regular expressions in Java's syntax (functions/java-regexp.ts). */
+/** Regular expressions in Java's syntax (base/text/java-regexp.ts). */
 export const regexpFunctions: readonly FunctionOverload[] = scalars({
   'regexp_like(varchar, varchar) -> boolean': {
     doc: 'Whether the pattern occurs in the text.',

@@ -1,6 +1,6 @@
 /**
  * Functions of `timestamp with time zone` that need its instant or its zone. All others get its
- * local time by coercion (coercion.ts).
+ * local time by coercion (query/analyse/expressions/coercion.ts).
  */
 import { scalars, sql } from './define.ts';
 import type { FunctionOverload, SqlTextOf } from './overload.ts';

@@ -1,7 +1,7 @@
 /**
  * Time series functions. A series is a list of {time, value} in ascending time order. They are
- * computed by functions/series-functions.ts; locf and fill pick values at the positions that it
- * finds.
+ * computed by query/functions/series-functions.ts; locf and fill pick values at the positions that
+ * it finds.
  *
  * The requested times may be in any order, and each yields one point. NULL times are skipped.
  */

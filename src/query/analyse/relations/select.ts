@@ -1,6 +1,6 @@
 /**
- * Analyses one SELECT, with its ORDER BY and LIMIT, into the pipeline of relations that typed.ts
- * describes.
+ * Analyses one SELECT, with its ORDER BY and LIMIT, into the pipeline of relations that
+ * query/analyse/typed.ts describes.
  *
  * All expressions are analysed first, over the columns of FROM, and their aggregate and window
  * calls are collected. Then the stages are built bottom-up, and expressions over columns of FROM

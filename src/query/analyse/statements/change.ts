@@ -6,8 +6,8 @@
  *     EXPLAIN DELETE FROM db.t WHERE x > 1      ──► SELECT count(*) AS rows FROM db.t WHERE x > 1
  *
  * All three are analysed as queries, so a condition has the same meaning and the same error
- * messages as in a SELECT. Sub-queries stay in the tree until plan/staged-subqueries.ts replaces
- * them.
+ * messages as in a SELECT. Sub-queries stay in the tree until query/plan/staged-subqueries.ts
+ * replaces them.
  */
 
 import { withListAdvice } from '../../../base/time/time-names.ts';
