@@ -40,7 +40,7 @@ function needsVersion2(operation: AccountOperation): boolean {
 export function needsSnapshot12({ tables, accounts }: CatalogState): boolean {
   for (const { name, schema, materialization } of tables.values()) {
     if (isMarkerTable(name)) return true;
-    if (schema.traits || schema.dimensionId(SLOT_DIMENSION) !== undefined) return true;
+    if (!schema.kind.isPlain || schema.dimensionId(SLOT_DIMENSION) !== undefined) return true;
     if (materialization?.calendar || materialization?.isExtended) return true;
   }
   for (const { databases } of accounts.values())
