@@ -1,4 +1,4 @@
-/** Translates an operation into the change event that stores, caches and background tasks receive. */
+/** Translates an operation into the events that stores, caches and background tasks receive. */
 import { assertDefined, assertNever } from '../base/assert.ts';
 import type { GenerationId, TableId, TileId } from '../base/brand.ts';
 import { generationsOf, type IndexEntries, storedIn, type Tile, withBase } from '../tiles/api.ts';

@@ -174,7 +174,7 @@ function withEffect(state: CatalogState, { effect, atMs }: MutationCommitted): C
   }
 }
 
-/** Remembers a mutation if it may be retried, or if UNDELETE has to know that it has erased rows. */
+/** Remembers a mutation if it may be retried, or if UNDELETE has to know that it erased rows. */
 function withCompletion(state: CatalogState, mutation: MutationCommitted): CatalogState {
   const { key, rows, atMs, mutationId, restoredRows, effect } = mutation;
   const purged = effect?.kind === 'erasure' ? effect.table : undefined;

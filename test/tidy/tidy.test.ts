@@ -99,8 +99,8 @@ describe('only catalog/log knows', () => {
     const stored = /'(rows-changed|of-account|table-restore-started|table-restored)'/;
     expect(linesMatching(others, stored)).toEqual([]);
     expect(linesMatching(others, /\b(isPause|isRestoring|insertStep|CatalogRecord)\b/)).toEqual([]);
-    const imports = /\/log\/(records|record-codec|transactions-json)\.ts'/;
-    expect(linesMatching(except(/^src\/catalog\/api\.ts$/), imports)).toEqual([]);
+    const codec = /\b(en|de)codeOperation\b|\/log\/(records|transactions-json)\.ts'/;
+    expect(linesMatching(others, codec)).toEqual([]);
   });
 
   test('what each release supports, so that others ask catalog.compatibility', () => {

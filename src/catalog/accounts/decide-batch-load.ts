@@ -1,4 +1,4 @@
-/** Validates requests on batch load tasks and builds their records; see decide-database.ts. */
+/** Validates requests on batch load tasks and builds their operations; see decide-database.ts. */
 
 import { isDeepStrictEqual } from 'node:util';
 import { ServiceError, validation } from '../../base/errors.ts';

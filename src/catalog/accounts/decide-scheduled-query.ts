@@ -1,4 +1,4 @@
-/** Validates requests on scheduled queries and builds their records; see decide-database.ts. */
+/** Validates requests on scheduled queries and builds their operations (decide-database.ts). */
 
 import { ServiceError, validation } from '../../base/errors.ts';
 import { SCHEDULED_QUERIES_MAX } from '../../base/limits/catalog.ts';

@@ -1,4 +1,7 @@
-/** Derives the operation by which a marker table follows any change of its owner, or of a view of that. */
+/**
+ * Staleness markers are stored in a companion table. When a metrics table or one of its views
+ * changes, this derives the matching operation for the companion, so that both commit together.
+ */
 import { markersOf } from '../../base/rows/metric-names.ts';
 import { type AccountState, findTable } from '../catalog-state.ts';
 import type { Decision } from '../decision.ts';

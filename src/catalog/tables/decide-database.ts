@@ -1,6 +1,6 @@
 /**
- * Validates database requests against the state and builds their records. These pure functions are
- * called again on the newer state if another process appends to the metadata log first.
+ * Validates database requests against the state and builds their operations. These pure functions
+ * are called again on the newer state if another process appends to the metadata log first.
  */
 import { ServiceError, validation } from '../../base/errors.ts';
 import { DATABASES_MAX } from '../../base/limits/catalog.ts';

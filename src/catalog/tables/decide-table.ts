@@ -1,4 +1,4 @@
-/** Validates table requests and builds their records; see decide-database.ts. */
+/** Validates table requests and builds their operations; see decide-database.ts. */
 import type { TableId } from '../../base/brand.ts';
 import { ServiceError, validation } from '../../base/errors.ts';
 import {

@@ -1,4 +1,4 @@
-/** Validates tag requests and builds their records; see decide-database.ts. */
+/** Validates tag requests and builds their operations; see decide-database.ts. */
 import { assertNever } from '../../base/assert.ts';
 import { ServiceError, validation } from '../../base/errors.ts';
 import { parseArn } from '../arn.ts';

@@ -1,5 +1,5 @@
 /**
- * Validates statements that create or drop a view and builds their records; see
+ * Validates statements that create or drop a view and builds their operations; see
  * catalog/tables/decide-database.ts.
  */
 
