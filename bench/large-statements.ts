@@ -1,5 +1,6 @@
 /**
- * `npm run bench -- large-statements [--objects 2000,20000] [--only DELETE] [--compacting] [--kills]`
+ * `npm run bench -- large-statements [--objects 2000,20000] [--only DELETE] [--compacting]
+ * [--kills]`
  *
  * Measures statements that change every object of a table, on a server with `--memory-limit 1G`:
  * a DELETE of one device, an UPDATE of one, and an upsert that fails at its last row and is rolled

@@ -1,4 +1,6 @@
-/** Lets a mutation add objects that were written before it, in place of the rows that it deletes. */
+/**
+ * Lets a mutation add objects that were written before it, in place of the rows that it deletes.
+ */
 
 import type { TableId } from '../base/brand.ts';
 import { ServiceError } from '../base/errors.ts';

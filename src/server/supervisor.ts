@@ -1,7 +1,7 @@
 /**
  * Starts and stops the background work of a process. Components start in the order in which they
- * were added, and stop in the reverse order, so each may rely on those before it. A process stops in
- * stages, between which it answers its last requests and completes its backup.
+ * were added, and stop in the reverse order, so each may rely on those before it. A process stops
+ * in stages, between which it answers its last requests and completes its backup.
  *
  * DuckDB may compute for an hour in an uninterruptible thread, while an init system waits for the
  * process to exit. A component that does not stop in time is therefore abandoned, along with those

@@ -1,7 +1,7 @@
 /**
  * The result of a statement that changes a table by the rows of a query, such as INSERT. It hands
- * the query's pages to the statement, and has one row that says what was done. Like UNLOAD, it keeps
- * running between the calls of its client.
+ * the query's pages to the statement, and has one row that says what was done. Like UNLOAD, it
+ * keeps running between the calls of its client.
  */
 
 import { ServiceError } from '../base/errors.ts';

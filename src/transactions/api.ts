@@ -1,4 +1,6 @@
-/** Transactions, in which everything runs that changes a table, apart from writes and maintenance. */
+/**
+ * Transactions, in which everything runs that changes a table, apart from writes and maintenance.
+ */
 export { AppendedRows } from './appended-rows.ts';
 export { tableGone } from './rollback.ts';
 export { Transaction } from './transaction.ts';

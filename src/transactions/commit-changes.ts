@@ -11,8 +11,8 @@
  * recovery ends, and objects that no tile references.
  *
  * Rows written while a mutation runs may be ordered before or after it. A transaction that had
- * appended rows but not committed when the mutation began is ordered after it, as a whole. If that is
- * impossible, the mutation waits for that transaction and begins again.
+ * appended rows but not committed when the mutation began is ordered after it, as a whole. If that
+ * is impossible, the mutation waits for that transaction and begins again.
  */
 
 import type { TableId } from '../base/brand.ts';
@@ -49,11 +49,15 @@ export interface CommitContext {
   readonly retry?: RetryKey | undefined;
   /** How long each piece of SQL may wait for a query worker. */
   readonly queueMsMax?: number | undefined;
-  /** Returns the operation that commits appended rows in the same record, given the changed rows. */
+  /**
+   * Returns the operation that commits appended rows in the same record, given the changed rows.
+   */
   readonly alongside?: ((state: CatalogState, rows: number) => TransactionEnded) | undefined;
 }
 
-/** The second attempt converts what was written during the first, which leaves little for a lock. */
+/**
+ * The second attempt converts what was written during the first, which leaves little for a lock.
+ */
 const UNLOCKED_TRIES = 2;
 
 /** A rejection means that nothing has changed, unless the server stops during the commit. */

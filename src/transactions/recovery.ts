@@ -58,8 +58,8 @@ export class Recovery {
   }
 
   /**
-   * On a single server, resolves when the transactions that a crash has interrupted are rolled back,
-   * unless that takes long. Their rows are hidden in any case.
+   * On a single server, resolves when the transactions that a crash has interrupted are rolled
+   * back, unless that takes long. Their rows are hidden in any case.
    */
   async start(): Promise<void> {
     const { timers, runningMembers } = this.#deps;

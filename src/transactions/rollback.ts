@@ -4,8 +4,8 @@
  *     abort, by one small record ─► clean up, one range of time after the other ─► end
  *
  * From the abort on, the transaction can neither write nor commit. Its rows stay hidden and locked
- * until it has ended, so readers notice nothing of the parts, and a crash loses only the current one.
- * Any process may roll a transaction back at any time, and several may do so at once.
+ * until it has ended, so readers notice nothing of the parts, and a crash loses only the current
+ * one. Any process may roll a transaction back at any time, and several may do so at once.
  */
 import { ServiceError, validation } from '../base/errors.ts';
 import { FastPaths } from '../base/fast-paths.ts';
@@ -49,7 +49,8 @@ export class Rollback {
     const { catalog, catalogBarrier } = this.#deps;
     const insert = await this.#log.abortInsert(id);
     if (insert === undefined) return false;
-    // From here on, no owner of a shard accepts a write of the transaction that is still on its way.
+    // From here on, no owner of a shard accepts a write of the transaction that is still on its
+    // way.
     await catalogBarrier();
     const created = insert.createsTable && catalog.tableById(insert.table);
     // The table is removed for good, so that UNDELETE TABLE finds an earlier one of its name. It

@@ -30,7 +30,9 @@ export interface Committed {
   readonly restoredRows: number;
 }
 
-/** What all attempts of a transaction share. An attempt that committed before `sinceMs` is another. */
+/**
+ * What all attempts of a transaction share. An attempt that committed before `sinceMs` is another.
+ */
 export interface RetryKey {
   readonly key: string;
   readonly sinceMs: number;

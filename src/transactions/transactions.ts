@@ -117,7 +117,8 @@ export class Transactions {
         throw await this.#aborted(transaction, request, request.clientError?.(error) ?? error);
       }
     });
-    // Even if another attempt or statement has made the change, the sender relies on it from now on.
+    // Even if another attempt or statement has made the change, the sender relies on it from now
+    // on.
     await catalogBarrier();
     return committed;
   }

@@ -1,4 +1,6 @@
-/** Turns downsampled series into tiles. A metric becomes a measure name, and a label a dimension. */
+/**
+ * Turns downsampled series into tiles. A metric becomes a measure name, and a label a dimension.
+ */
 
 import type { Steps } from '../base/concurrency/steps.ts';
 import { LABELS_PER_TABLE_MAX } from '../base/limits/write.ts';

@@ -41,7 +41,9 @@ interface Waiting {
   readonly sinceMs: number;
   readonly failures: number;
   readonly dueMs: number;
-  /** Whether the last refresh has only met other work, so that the next one is likely to succeed. */
+  /**
+   * Whether the last refresh has only met other work, so that the next one is likely to succeed.
+   */
   readonly wasThrottled?: boolean;
 }
 

@@ -3,9 +3,9 @@
  *
  *     claim the bins ─► read them from the view ─► objects ─► one commit exchanges the stored rows
  *
- * Claimed bins are live, so reading them computes them from the source. A change of the source after
- * the claim makes them stale again, and only the latest claim can commit. A refresh that fails or
- * is overtaken at any step therefore changes nothing.
+ * Claimed bins are live, so reading them computes them from the source. A change of the source
+ * after the claim makes them stale again, and only the latest claim can commit. A refresh that
+ * fails or is overtaken at any step therefore changes nothing.
  */
 
 import { FastPaths } from '../base/fast-paths.ts';

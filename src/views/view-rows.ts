@@ -43,7 +43,9 @@ export async function* viewRows(
   if (rows.length > 0) yield rows;
 }
 
-/** The same for a downsampled view. Long objects are read in slices of time, which bounds memory. */
+/**
+ * The same for a downsampled view. Long objects are read in slices of time, which bounds memory.
+ */
 export async function* downsampledSeries(
   deps: ViewRowsDeps,
   view: MaterializedView,

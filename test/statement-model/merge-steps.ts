@@ -1,6 +1,6 @@
 /**
- * The step for MERGE. Like those of table-kinds.ts, it has a database and a model of its own, because
- * the main model does not know the rows that a statement has replaced.
+ * The step for MERGE. Like those of table-kinds.ts, it has a database and a model of its own,
+ * because the main model does not know the rows that a statement has replaced.
  */
 import { expect } from 'vitest';
 import { type Context, literal, type Step } from './context.ts';

@@ -20,8 +20,8 @@ export const STATEMENT_TOKENS_MAX = 500_000;
  */
 export const PREPARED_PLAIN_CHARS_MAX = 64_000;
 /**
- * Names, operations and literals in a statement that is longer than the Query API allows, apart from
- * the literals of long VALUES lists. DuckDB needs several kilobytes to plan each. @public
+ * Names, operations and literals in a statement that is longer than the Query API allows, apart
+ * from the literals of long VALUES lists. DuckDB needs several kilobytes to plan each. @public
  */
 export const LONG_STATEMENT_NODES_MAX = 50_000;
 /** Values from which a VALUES list is passed to DuckDB as text, instead of as expressions. */

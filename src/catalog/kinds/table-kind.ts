@@ -35,7 +35,10 @@ export interface KindDescription {
 export class TableKind {
   /** Whether rows with the same dimensions, measure name and time are all kept, in their order. */
   readonly keepsEqualRows: boolean;
-  /** Whether users see a time and a measure name. A table without them is a list, such as of devices. */
+  /**
+   * Whether users see a time and a measure name. A table without them is a list, such as of
+   * devices.
+   */
   readonly hasTime: boolean;
   /** The name under which users see the time, if they do. */
   readonly timeColumn: string | undefined;
@@ -58,7 +61,9 @@ export class TableKind {
   readonly hasTypedDimensions: boolean;
   /** Whether a further varchar column is a measure, unless it is declared to be a dimension. */
   readonly addsTextAsMeasure: boolean;
-  /** Whether records with dimensions are stored under the key and with the version that they have. */
+  /**
+   * Whether records with dimensions are stored under the key and with the version that they have.
+   */
   readonly storesRecordsAsGiven: boolean;
   /** Undefined if the table may have any number of series. */
   readonly seriesMaxima: SeriesMaxima | undefined;

@@ -163,7 +163,9 @@ export const catalogModel: MetadataModel<CatalogState, CatalogRecord> = {
   },
 };
 
-/** Reads a snapshot only as far as the files that its tile index and staged changes name directly. */
+/**
+ * Reads a snapshot only as far as the files that its tile index and staged changes name directly.
+ */
 export const namedFilesCodec = {
   version: catalogModel.snapshot.version,
   *fromJson(json: unknown): Generator<NamedFile> {

@@ -43,7 +43,9 @@ export function isDownsampled({ materialization }: TableEntry): boolean {
   return materialization?.isDownsampled === true;
 }
 
-/** Returns the id of the table that a materialized view reads, and undefined for any other table. */
+/**
+ * Returns the id of the table that a materialized view reads, and undefined for any other table.
+ */
 export function sourceIdOf(table: TableEntry | undefined): TableEntry['id'] | undefined {
   return table?.materialization?.source;
 }

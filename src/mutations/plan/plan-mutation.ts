@@ -156,8 +156,8 @@ export function planMutation(
 }
 
 /**
- * Plans one part of a rollback: the rows of an aborted transaction that have these times are removed
- * for good, and those that they have replaced return.
+ * Plans one part of a rollback: the rows of an aborted transaction that have these times are
+ * removed for good, and those that they have replaced return.
  */
 export function planRollback(
   table: TableEntry,
@@ -176,7 +176,9 @@ export function planRollback(
   return { ...common, kind: 'undo-import', steps: [remove, restore] };
 }
 
-/** Plans DROP MEASURE for a rollback, which must not take the name from a client that is writing. */
+/**
+ * Plans DROP MEASURE for a rollback, which must not take the name from a client that is writing.
+ */
 export function planUnusedMeasure(table: TableEntry, name: string, context: PlanContext): Mutation {
   return { ...planDropMeasure(table, name, context), excludesWriters: true };
 }

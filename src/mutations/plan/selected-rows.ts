@@ -69,7 +69,9 @@ export interface SelectedRows {
   readonly isConversion?: true;
   /** Present if it leaves the rows of statements alone that had not committed when it began. */
   readonly skipsUncommitted?: true;
-  /** Returns a query of one varchar column, which has a row if the step selects one of the object. */
+  /**
+   * Returns a query of one varchar column, which has a row if the step selects one of the object.
+   */
   existsIn(object: FileOfRows): string;
   /** Absent if the statement may select other rows each time, as with random(). */
   readonly searchIn: Search | undefined;

@@ -6,8 +6,8 @@
  *     VALUES 1, NULL, abs(-3), 4   ──►   unnest(string_split('1|~0|~1|4', '|'))   and   [abs(-3)]
  *
  * A value that cannot be written as text remains an expression, in a list. Its text is then a mark
- * and its position in that list, where position 0 yields NULL. The separator and the mark are really
- * control characters, and a string that contains one of them is in the list too.
+ * and its position in that list, where position 0 yields NULL. The separator and the mark are
+ * really control characters, and a string that contains one of them is in the list too.
  */
 import { PACKED_ROWS_MIN, PACKED_VALUES_MIN } from '../../base/limits/query.ts';
 import { textLiteral } from '../../base/text/sql-quotes.ts';

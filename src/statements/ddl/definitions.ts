@@ -3,7 +3,8 @@
  * API operations, under whose names they appear in the audit log.
  *
  * A new table must not be visible without its columns and comments, even after a crash, or a retry
- * with IF NOT EXISTS would accept it. It is therefore staged first, and then published by one record.
+ * with IF NOT EXISTS would accept it. It is therefore staged first, and then published by one
+ * record.
  */
 
 import { assertNever } from '../../base/assert.ts';
@@ -48,7 +49,9 @@ export async function runDefinition(
   );
 }
 
-/** Resolves with 'unchanged' after the error that IF EXISTS or IF NOT EXISTS turns into a success. */
+/**
+ * Resolves with 'unchanged' after the error that IF EXISTS or IF NOT EXISTS turns into a success.
+ */
 export function unlessIgnored<T>(definition: Definition, change: Promise<T>) {
   return change.catch((error: unknown) => {
     if (error instanceof ServiceError && error.name === ignoredError(definition))

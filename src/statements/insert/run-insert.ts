@@ -1,6 +1,6 @@
 /**
- * Executes INSERT and CREATE TABLE … AS. A failed INSERT leaves no rows, and a failed CREATE TABLE …
- * AS no table.
+ * Executes INSERT and CREATE TABLE … AS. A failed INSERT leaves no rows, and a failed CREATE TABLE
+ * … AS no table.
  */
 
 import type { LogIndex } from '../../base/brand.ts';
@@ -27,7 +27,9 @@ export interface PreparedInsert extends StatementRun {
 }
 
 export interface InsertResult extends Committed {
-  /** The rows of the query that were left out, as they equal others or stored ones. 0 in a retry. */
+  /**
+   * The rows of the query that were left out, as they equal others or stored ones. 0 in a retry.
+   */
   readonly equalRows: number;
 }
 

@@ -1,7 +1,7 @@
 /**
  * Executes MERGE. Its query computes the rows to be stored, which are written like those of an
- * upsert. If it has a DELETE clause, the rows of the query first go to a file, and from there to both
- * parts of one transaction:
+ * upsert. If it has a DELETE clause, the rows of the query first go to a file, and from there to
+ * both parts of one transaction:
  *
  *     query ─► file ─┬─ rows without the mark ─► appended
  *                    └─ keys with the mark ────► a DELETE with a sub-query

@@ -1,5 +1,6 @@
 /**
- * Runs statements for the operations of the API: Query with its pages, CancelQuery and PrepareQuery.
+ * Runs statements for the operations of the API: Query with its pages, CancelQuery and
+ * PrepareQuery.
  *
  *   text ──► QueryEngine.prepare ──► dispatch ──► QueryRun ──► pages with tokens
  *

@@ -1,10 +1,11 @@
 /**
  * A table of a simulated cell that is changed by MERGE, and by UPDATE and DELETE with sub-queries.
  *
- * It holds a window of consecutive ids, and a MERGE moves the window: it deletes the first row, adds
- * one at the end, and increments the others. Each row's value is thus the number of moves since it
- * was added, which no query may ever see otherwise. A part of a MERGE would show as a gap, an extra
- * row or a wrong value. An acknowledged statement has taken effect, and none more than once.
+ * It holds a window of consecutive ids, and a MERGE moves the window: it deletes the first row,
+ * adds one at the end, and increments the others. Each row's value is thus the number of moves
+ * since it was added, which no query may ever see otherwise. A part of a MERGE would show as a gap,
+ * an extra row or a wrong value. An acknowledged statement has taken effect, and none more than
+ * once.
  */
 import { LOST_PAGE, type SimSdk } from './sim-sdk.ts';
 

@@ -48,7 +48,8 @@ export function checkConflictKey({ key, at }: ast.OnConflict, table: TableSchema
   if (table.kind?.keepsEqualRows)
     throw analysisError(at, 'Rows of an append-only table never conflict');
   const own = columns.filter(({ kind }) => kind === 'dimension' || kind === 'time');
-  // A table without dimensions is keyed by its time only if nothing else may be meant to tell its rows apart.
+  // A table without dimensions is keyed by its time only if nothing else may be meant to tell its
+  // rows apart.
   const isDoubtful =
     key === undefined && columns.some((each) => !isKey(each) && each.type.kind !== 'double');
   const advice = 'A table can have another key if it is created with a PRIMARY KEY';

@@ -1,7 +1,7 @@
 /**
  * The query engine, which only reads: it turns the text of a query into pages of rows. Statements
- * that change something lie in higher layers. They get their analysed form from the engine, and call
- * it for the rows that they need.
+ * that change something lie in higher layers. They get their analysed form from the engine, and
+ * call it for the rows that they need.
  */
 
 import { assert } from '../../../base/assert.ts';
@@ -20,7 +20,9 @@ import { StatementPages, VALUES_PAGE } from './statement-pages.ts';
 import type { PreparerOptions, StatementRequest } from './statement-preparer.ts';
 import { StatementPreparer } from './statement-preparer.ts';
 
-/** Runs SQL of DuckDB over local files. `types` are those of its columns. Rejects with RunFailure. */
+/**
+ * Runs SQL of DuckDB over local files. `types` are those of its columns. Rejects with RunFailure.
+ */
 export type ExecuteSql = (
   sql: string,
   types: readonly ('bigint' | 'double' | 'varchar')[],
