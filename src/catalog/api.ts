@@ -160,7 +160,6 @@ export { type RecordShape, SchemaBuilder } from './tables/schema-builder.ts';
 export {
   ATTRIBUTE_COLUMN_FIRST,
   type Attribute,
-  columnsOf,
   SCALAR_TYPES,
   type ScalarType,
   type SchemaColumn,

@@ -7,6 +7,4 @@ export { createQueryService } from './service/query-service.ts';
 export { resultRows } from './service/result-rows.ts';
 export type { HotTiles } from './show/catalog-rows.ts';
 export type { BackupReport, MemberReport } from './show/present-rows.ts';
-export { UnloadPages } from './unload/unload-pages.ts';
 export type { PrepareOptions, ValidatedStatement } from './validate-statement.ts';
-export { validateInSteps } from './validate-statement.ts';

@@ -2,7 +2,7 @@
 
 export { ScannedTable } from '../physical/scanned-table.ts';
 export { CHANGE_ACTIONS } from '../resolve/analyse-allowed.ts';
-export { inRange, qualifiedName, timeColumnOf } from '../resolve/views/view-queries.ts';
+export { inRange, qualifiedName } from '../resolve/views/view-queries.ts';
 export { arrowFraming } from '../results/encoding/arrow/arrow-stream.ts';
 export {
   type ColumnInfo,
@@ -22,7 +22,7 @@ export type { FixedStatement, OtherStatement } from './prepare/plan-statement.ts
 export type { PreparedStatement } from './prepare/prepare-statement.ts';
 export { workerPoolMetrics } from './run/metrics.ts';
 export { WorkerPool, type WorkerPoolOptions } from './run/worker-pool.ts';
-export { errorOfBucket, errorOfFailure, timeoutError } from './service/client-errors.ts';
+export { timeoutError } from './service/client-errors.ts';
 export { ClientTokens, PageTokens } from './service/client-tokens.ts';
 export { type QueryMetrics, queryMetrics } from './service/metrics.ts';
 export type { ExecuteSql, OwnRead } from './service/query-engine.ts';
@@ -31,9 +31,7 @@ export type { QueryInsights, ScanInsights } from './service/query-insights.ts';
 export { scanInsights } from './service/query-insights.ts';
 export type { QueryResult } from './service/query-result.ts';
 export type { ConsumeRows } from './service/statement-pages.ts';
-export { StatementPages } from './service/statement-pages.ts';
 export type { PreparerOptions, StatementRequest } from './service/statement-preparer.ts';
-export { StatementPreparer } from './service/statement-preparer.ts';
 export { writePart } from './service/unload-parts.ts';
 export { SmallQueries, type SmallQueriesOptions } from './threads/small-queries.ts';
 export { SnapshotLender } from './threads/snapshot-lender.ts';
