@@ -2,22 +2,13 @@
  * Recovers from the damage that an unanswered cut could do before the commit protocol: rows in the
  * WAL that lie above their tile, and a seal in the metadata log that breaks the tile index's rules.
  */
-import { pino } from 'pino';
 import { expect, onTestFinished, test } from 'vitest';
 import { assertDefined } from '../../../src/base/assert.ts';
 import type { Nanos } from '../../../src/base/brand.ts';
-import {
-  type CatalogState,
-  catalogModel,
-  createCatalog,
-  type TileOperation,
-} from '../../../src/catalog/api.ts';
-import { systemClock } from '../../../src/host/clock.ts';
-import { METADATA_LOG } from '../../../src/server/storage/data-directory.ts';
-import { directoryStorage } from '../../../src/server/storage/storage.ts';
-import { openMetadata } from '../../../src/substrate/metadata/api.ts';
+import type { CatalogState, TileOperation } from '../../../src/catalog/api.ts';
 import { tileObjectToJson } from '../../../src/tiles/api.ts';
 import { point, startClockedServer } from '../../support/servers/clocked-server.ts';
+import { editCatalog } from '../../support/servers/edit-catalog.ts';
 
 const nanos = (ms: number) => (BigInt(ms) * 1_000_000n) as Nanos;
 
@@ -49,31 +40,6 @@ function damageOf({ tables, tiles, next }: CatalogState, cutMs: number): readonl
   ];
 }
 
-async function damage(dataDir: string, cutMs: number): Promise<void> {
-  const fail = (error: unknown) => expect.unreachable(String(error));
-  const storage = await directoryStorage({
-    dataDir,
-    observer: {},
-    acceptLoss: false,
-    logger: pino({ enabled: false }),
-    hasBackup: false,
-    onLockLost: fail,
-  });
-  const metadata = await openMetadata({
-    log: await storage.openMetadataLog(),
-    objects: storage.objects,
-    model: catalogModel,
-    prefix: METADATA_LOG,
-    onSnapshotFailed: fail,
-    onLost: fail,
-  });
-  const catalog = createCatalog({ metadata, clock: systemClock, accountId: '000000000000' });
-  for (const operation of damageOf(catalog.state, cutMs))
-    expect(await catalog.commit(() => operation)).toBe(true);
-  await metadata.close();
-  await storage.release();
-}
-
 test('a server skips the invalid seal, and moves the rows to their tiles', async () => {
   let clocked = await startClockedServer({});
   onTestFinished(() => clocked.server.dispose());
@@ -82,7 +48,7 @@ test('a server skips the invalid seal, and moves the rows to their tiles', async
   const rows = Array.from({ length: 60 }, (_, at) => point(`h${at % 7}`, cutMs - 30 + at, at));
   await clocked.write('hosts', rows);
   await clocked.server.stop();
-  await damage(clocked.server.dataDir, cutMs);
+  await editCatalog(clocked.server.dataDir, (state) => damageOf(state, cutMs));
 
   clocked = await startClockedServer({ dataDir: clocked.server.dataDir });
   expect(clocked.server.log()).toContain('a metadata record does not apply and was skipped');

@@ -20,6 +20,7 @@ const WEIGHTS: Readonly<Record<EditorAction, number>> = {
   'undelete and resend': 4,
   update: 2,
   'update while a dimension is added': 4,
+  move: 2,
   import: 2,
   erase: 1,
   check: 3,

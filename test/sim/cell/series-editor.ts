@@ -1,6 +1,6 @@
 /**
- * A client that writes, deletes, restores, updates, imports and erases the rows of its own series
- * in the shared table, while other clients do the same with theirs. An UPDATE adds to the old
+ * A client that writes, deletes, restores, updates, moves, imports and erases the rows of its own
+ * series in the shared table, while other clients do the same with theirs. An UPDATE adds to the old
  * values, so one that is executed twice shows.
  *
  * A request that may have been duplicated could take effect again later, and a statement with an
@@ -65,6 +65,7 @@ export class SeriesEditor {
       'undelete and resend': (series: OpenSeries) => this.#undeleteWhileResending(series),
       update: (series: OpenSeries) => this.#update(series),
       'update while a dimension is added': (series: OpenSeries) => this.#updateHotRows(series),
+      move: (series: OpenSeries) => this.#move(series),
       import: (series: OpenSeries) => this.#import(series),
       erase: (series: OpenSeries) => this.#erase(series),
       check: () => this.check(),
@@ -233,6 +234,24 @@ export class SeriesEditor {
       await this.#store(this.#newSeries(this.#table.newDimension()), this.#table.recentTimes());
     };
     await Promise.all([this.#update(series), addDimension()]);
+  }
+
+  /**
+   * Moves rows to a new series, and continues with that. Some of them then get new versions, which
+   * replace them only if they have reached the tile of their series.
+   */
+  async #move(series: OpenSeries): Promise<void> {
+    const { where, times } = this.#condition(series);
+    const { rows, dimensions } = series.model;
+    const target = this.#newSeries(Object.keys(dimensions).find((name) => name !== 'host'));
+    const moved = new Map(times.map((time) => [time, rows.get(time)!]));
+    const sql = `UPDATE ${SHARED_TABLE} SET host = '${target.model.host}' WHERE ${where}`;
+    await this.#change(series, sql, { after: without(rows, times), count: times.length });
+    const isKnown = this.#open === series;
+    target.model.states = isKnown ? [moved] : [new Map(), moved];
+    if (!isKnown) return;
+    this.#open = target;
+    await this.#write(target, 1);
   }
 
   /** Imports rows, some of which replace existing ones, and mostly undoes the import again. */
