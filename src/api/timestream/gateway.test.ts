@@ -7,6 +7,7 @@ import { gzipSync } from 'node:zlib';
 import { pino } from 'pino';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { InProcessBus } from '../../../test/support/components/in-process-bus.ts';
+import { PREPARED_PLAIN_CHARS_MAX, TRINO_STATEMENT_BYTES_MAX } from '../../base/limits/query.ts';
 import { MemberChoice, Members } from '../../cluster/api.ts';
 import { systemClock } from '../../host/clock.ts';
 import type { MemberRole } from '../../host/config/config.ts';
@@ -93,6 +94,20 @@ const breaksWithinAnswer: Behaviour = (_, reply) => {
 const isSilent: Behaviour = () => {};
 
 describe('a gateway', () => {
+  it('passes on a long statement of a Trino client, and a long header of the response', async () => {
+    const prepared = 'q'.repeat(PREPARED_PLAIN_CHARS_MAX);
+    const { url } = await newCluster(async (incoming, reply) => {
+      const { length } = Buffer.concat(await incoming.toArray());
+      reply.writeHead(200, { 'X-Trino-Added-Prepare': prepared, 'X-Length': length }).end();
+    });
+    const sent = request(`${url}/v1/statement`, { method: 'POST', maxHeaderSize: 100_000 });
+    const [response] = await once(sent.end(' '.repeat(TRINO_STATEMENT_BYTES_MAX)), 'response');
+    expect((response as IncomingMessage).resume().headers).toMatchObject({
+      'x-trino-added-prepare': prepared,
+      'x-length': String(TRINO_STATEMENT_BYTES_MAX),
+    });
+  });
+
   it.each([
     ['with its own time', 'log v=1 5', {}, true],
     ['without a time', 'log v=1', {}, false],

@@ -338,6 +338,8 @@ function columnsHandedOn(relation: Relation): readonly ColumnId[] {
     case 'project':
     case 'distinct':
       return relation.columns.map(({ id }) => id);
+    case 'aggregate':
+      return relation.keys.map(({ id }) => id);
     case 'set':
       return [...relation.leftColumns, ...relation.rightColumns];
     case 'cte-scan':

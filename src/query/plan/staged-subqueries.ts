@@ -13,6 +13,8 @@
  * each part has columns of its own, and a mark that is true in its rows.
  */
 
+import { validation } from '../../base/errors.ts';
+import { STAGED_SUBQUERIES_MAX } from '../../base/limits/query.ts';
 import { larger, smaller } from '../../base/numbers/arithmetic.ts';
 import { ALL_TIMES } from '../../base/types.ts';
 import type { AnalysedChange, AnalysedQuery } from '../analyse/api.ts';
@@ -40,7 +42,10 @@ interface Part {
   readonly columns: readonly { readonly column: Column; readonly name: string }[];
 }
 
-/** Returns undefined if the statement needs no other rows than those that it changes. */
+/**
+ * Returns undefined if the statement needs no other rows than those that it changes. Throws
+ * ValidationException if it has too many sub-queries.
+ */
 export function stageSubqueries(change: AnalysedChange): StagedChange | undefined {
   let { lastColumn } = change;
   const newColumn: NewColumn = (type) => ({ id: ++lastColumn, type });
@@ -66,6 +71,10 @@ export function stageSubqueries(change: AnalysedChange): StagedChange | undefine
   const outputs = change.values.map(({ column }) => column.id);
   const read = scansOf(trim(rows, outputs)).filter(isStaged);
   if (read.length === 0) return undefined;
+  if (read.length > STAGED_SUBQUERIES_MAX) {
+    const verb = change.kind.toUpperCase();
+    throw validation(`${verb} cannot have more than ${STAGED_SUBQUERIES_MAX} sub-queries`);
+  }
   const parts = read.map(({ scan, columns }) => ({
     relation: computed.get(scan)!,
     columns: columns.map(({ column }) => ({ column, name: stagedName(column) })),

@@ -3,7 +3,7 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PrepareQueryCommand } from '@aws-sdk/client-timestream-query';
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
-import { STAGED_ROWS_MAX } from '../../../src/base/limits/query.ts';
+import { STAGED_ROWS_MAX, STAGED_SUBQUERIES_MAX } from '../../../src/base/limits/query.ts';
 import { trinoHeaders } from '../../support/clients/trino-call.ts';
 import { type ClockedServer, startClockedServer } from '../../support/servers/clocked-server.ts';
 
@@ -70,6 +70,7 @@ const CONDITIONS = [
   'v > (SELECT avg(v) FROM $t)',
   'n = (SELECT max(n) FROM $t o WHERE o.room = t.room)',
   `v < (SELECT sum(w) FROM labs.inc i WHERE i.room = t.room GROUP BY t.site)`,
+  'n < (SELECT count(*) FROM labs.inc GROUP BY t.site)',
   'n IN (SELECT w + t.n % 2 FROM labs.inc)',
   '(SELECT t.n) = 5',
   'contains((SELECT array_agg(time) FROM labs.inc), time)',
@@ -188,6 +189,16 @@ test.each([
   const before = await run(`SELECT * FROM ${table} ORDER BY n`);
   await expect(run(sql.replace('$t', table))).rejects.toThrow(message);
   expect(await run(`SELECT * FROM ${table} ORDER BY n`)).toBe(before);
+});
+
+test('the number of sub-queries is limited', async () => {
+  const table = await newTable();
+  const deletion = (length: number) => {
+    const values = Array.from({ length }, (_, at) => `(SELECT max(w) + ${at} FROM labs.inc)`);
+    return run(`DELETE FROM ${table} WHERE n IN (${values})`);
+  };
+  await expect(deletion(STAGED_SUBQUERIES_MAX + 1)).rejects.toThrow('more than 40 sub-queries');
+  expect(await deletion(STAGED_SUBQUERIES_MAX)).toBe('20');
 });
 
 describe('a sub-query with very many rows', () => {
