@@ -83,7 +83,10 @@ export const merge: Step = async (context) => {
   await server.execute(`CREATE SCHEMA ${database}`);
   await server.execute(`CREATE TABLE ${table} ${definition}`);
   let rows = new Map(drawRows());
-  await server.execute(`INSERT INTO ${table} SELECT ${values} FROM ${sourceOf([...rows])}`);
+  const names = `${key.map(([name]) => name).join(', ')}, n, v`;
+  await server.execute(
+    `INSERT INTO ${table} (${names}) SELECT ${values} FROM ${sourceOf([...rows])}`,
+  );
   for (let step = 0; step < 4; step++) {
     const source = drawRows();
     if (context.oneIn(6)) source.push([source[0]![0], context.integer(4)]);

@@ -115,6 +115,16 @@ describe('after the samples have expired', () => {
     await expire();
   });
 
+  test('a DELETE with a sub-query reaches the view if it uses only labels of its own table', async () => {
+    await sql("CREATE TABLE labs.retired AS SELECT now() AS time, 'north' AS job, 1 AS n");
+    const deletion = (condition: string) =>
+      sql(`DELETE FROM labs.raw r WHERE EXISTS (SELECT 1 FROM labs.retired o WHERE ${condition})`);
+    await expect(deletion('o.time > r.time')).rejects.toThrow("uses 'time' cannot be repeated");
+    expect(await instant('sum_over_time(level[1h])', 120)).toBe('270');
+    await deletion('o.job = r.job AND o.n = 1 AND o.time > ago(1d)');
+    expect(await sql('SELECT count(*) FROM labs.hourly')).toBe('0');
+  });
+
   test('an exact result has no note, and any other has one', async () => {
     expect(await instant('sum_over_time(level[1h])', 120)).toBe('270');
     expect(await sql(select('sum_over_time(level[1h])', 120))).toBe('270.0');
