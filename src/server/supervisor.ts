@@ -4,8 +4,8 @@
  * in stages, between which it answers its last requests and completes its backup.
  *
  * DuckDB may compute for an hour in an uninterruptible thread, while an init system waits for the
- * process to exit. A component that does not stop in time is therefore abandoned, along with those
- * after it. No data is lost: the next start performs crash recovery.
+ * process to exit. A component that does not stop in time is therefore abandoned, and the
+ * remaining ones are not stopped. No data is lost: the next start performs crash recovery.
  */
 import type { Logger } from '../host/logger.ts';
 import { systemTimers, type Timers } from '../host/timers.ts';

@@ -77,7 +77,7 @@ export class AppendedRows {
 
   async #count(): Promise<number> {
     if (!this.#hasRepeated || this.times === null) return this.written;
-    // A repeated row may be one of its own, which an attempt without a response has stored.
+    // A batch that got no response is sent again, so a repeated row may be one of its own.
     const { catalog, engine, creatorOf } = this.#deps;
     const sql = `the rows of transaction ${this.#id}`;
     const caller = creatorOf(catalog.forAccount(this.table.account).accountId, undefined, sql);

@@ -5,8 +5,8 @@
  *                               ▲                         │ no
  *                               └──── stage them in several records
  *
- * Maintenance continues meanwhile, so each attempt is decided on the latest state. It writes only
- * what has been replaced since the previous attempt, and its record has only what differs from the
+ * Maintenance continues meanwhile, so each round is decided on the latest state. It writes only
+ * what has been replaced since the previous round, and its record has only what differs from the
  * staged changes. Nothing is visible before that record. A crash leaves staged changes, which
  * recovery ends, and objects that no tile references.
  *
@@ -34,7 +34,7 @@ import { busyError, keptWritingError, TableMutation } from '../mutations/api.ts'
 import { RunFailure } from '../operators/api.ts';
 import type { QueryEngine } from '../query/execute/api.ts';
 import type { Committed, RetryKey, TransactionLogDeps } from './transaction-log.ts';
-import { committedWith, interrupted, partId, type TransactionLog } from './transaction-log.ts';
+import { committedWith, entryIdOf, interrupted, type TransactionLog } from './transaction-log.ts';
 
 export interface CommitDeps extends TableMutationOptions, TransactionLogDeps {
   readonly engine: Pick<QueryEngine, 'sqlOverFiles'>;
@@ -50,13 +50,15 @@ export interface CommitContext {
   /** How long each piece of SQL may wait for a query worker. */
   readonly queueMsMax?: number | undefined;
   /**
-   * Returns the operation that commits appended rows in the same record, given the changed rows.
+   * Returns the operation that commits appended rows in the same record, given the number of
+   * changed rows.
    */
   readonly alongside?: ((state: CatalogState, rows: number) => TransactionEnded) | undefined;
 }
 
 /**
- * The second attempt converts what was written during the first, which leaves little for a lock.
+ * Rounds of a change of type before it locks the table. The second converts what was written during
+ * the first, so writes then have to wait only for a few more rows.
  */
 const UNLOCKED_TRIES = 2;
 
@@ -105,13 +107,13 @@ async function waitingForLocks(mutations: Mutations, context: Context, deps: Com
   }
 }
 
-/** What one attempt has found. Without `batch` there is nothing to commit, or not yet. */
-interface Attempt {
+/** What one round has found. Without `batch` there is nothing to commit, or not yet. */
+interface Round {
   readonly result: Committed;
   /** One for each table, unless another attempt of the transaction has committed. */
   readonly decisions: readonly Decision[];
   readonly batch?: Commit | undefined;
-  /** What has to happen before the next attempt. */
+  /** What has to happen before the next round. */
   readonly prepare?: () => Promise<void>;
 }
 
@@ -124,7 +126,7 @@ class ChangeCommit {
   #stagedAtMs: number | undefined;
   /** The ids of the entries in which it has staged changes. */
   readonly #entries = new Set<string>();
-  /** Whether a commit is in doubt. This stays true only if the server stops during the commit. */
+  /** Whether a commit has been sent and has not returned. If it fails, its objects are kept. */
   #isCommitting = false;
 
   constructor(mutations: Mutations, context: Context, deps: CommitDeps) {
@@ -143,10 +145,10 @@ class ChangeCommit {
 
   async run(): Promise<Committed> {
     const { catalog, reached } = this.#deps;
-    let done: Attempt | undefined;
+    let done: Round | undefined;
     try {
       for (const table of this.#tables) table.checkTargets(catalog.state);
-      this.#checkReverted(catalog.state);
+      this.#requireUndoable(catalog.state);
       done = await this.#committed();
       reached('change: recorded');
       return done.result;
@@ -159,21 +161,20 @@ class ChangeCommit {
   }
 
   /** A change of type first converts what is stored, and makes writes wait only for the rest. */
-  async #committed(): Promise<Attempt> {
+  async #committed(): Promise<Round> {
     const { typeChange, table } = this.#mutation;
     const { log, id } = this.#context;
-    const attempts = () => this.#attempts(CHANGE_TRIES_MAX);
+    const rounds = () => this.#rounds(CHANGE_TRIES_MAX);
     const done =
       typeChange === undefined
-        ? await attempts()
-        : ((await this.#attempts(UNLOCKED_TRIES)) ??
-          (await log.whileLocked(id, table.id, attempts)));
+        ? await rounds()
+        : ((await this.#rounds(UNLOCKED_TRIES)) ?? (await log.whileLocked(id, table.id, rounds)));
     if (done === undefined) throw typeChange ? keptWritingError() : busyError();
     return done;
   }
 
   /** Resolves with undefined if none of them has committed. */
-  async #attempts(count: number): Promise<Attempt | undefined> {
+  async #rounds(count: number): Promise<Round | undefined> {
     for (let tries = 0; tries < count; tries++) {
       if (tries === 0 || this.#mutation.typeChange)
         for (const table of this.#tables) await table.sealHotRows();
@@ -186,28 +187,28 @@ class ChangeCommit {
     return undefined;
   }
 
-  async #commit(): Promise<Attempt | undefined> {
-    let attempt: Attempt | undefined;
+  async #commit(): Promise<Round | undefined> {
+    let round: Round | undefined;
     const isCommitted = await this.#deps.catalog.commit((state) => {
       // Being called again means that the previous record was not committed.
       this.#isCommitting = false;
-      attempt = this.#decide(state);
-      this.#isCommitting = attempt?.batch !== undefined;
-      return attempt?.batch;
+      round = this.#decide(state);
+      this.#isCommitting = round?.batch !== undefined;
+      return round?.batch;
     });
     this.#isCommitting = false;
-    if (attempt?.prepare === undefined) return isCommitted || !attempt?.batch ? attempt : undefined;
-    await attempt.prepare();
+    if (round?.prepare === undefined) return isCommitted || !round?.batch ? round : undefined;
+    await round.prepare();
     return undefined;
   }
 
   /** Returns undefined if there are objects whose outcome is not known. */
-  #decide(state: CatalogState): Attempt | undefined {
+  #decide(state: CatalogState): Round | undefined {
     const { id, retry, alongside, isFollowUp } = this.#context;
     const earlier = committedWith(state, retry);
     if (earlier !== undefined) return { result: earlier, decisions: [] };
     this.#checkEntries(state);
-    this.#checkReverted(state);
+    this.#requireUndoable(state);
     const stamp = { mutationId: id, atMs: this.#stagedAtMs ?? this.#deps.clock.nowMs() };
     const decisions = this.#tables.map((table) => table.decide(state, stamp));
     if (!decisions.every((each) => each !== undefined)) return undefined;
@@ -216,19 +217,20 @@ class ChangeCommit {
     const found = { result: { id, rows, restoredRows }, decisions };
     if (decisions.some(({ offloaded }) => offloaded))
       return { ...found, prepare: () => this.#inline(decisions) };
-    // The first table has the key, even if it has no changes: a retry must not find later rows.
+    // The first table has the key, even if it has no changes: a retry must not change rows
+    // that have been written since.
     const key = alongside === undefined ? retry?.key : undefined;
     const commits = decisions.flatMap(({ commit, isEmpty }, at) => {
-      if (at === 0 && key !== undefined) return this.#lessStaged({ ...commit, key }, state);
-      return isEmpty ? [] : this.#lessStaged(commit, state);
+      if (at === 0 && key !== undefined) return this.#withoutStagedTiles({ ...commit, key }, state);
+      return isEmpty ? [] : this.#withoutStagedTiles(commit, state);
     });
     const batch = batchOf([...(alongside ? [alongside(state, rows)] : []), ...commits]);
     if (batch === undefined || this.#deps.catalog.fitsRecord(batch)) return { ...found, batch };
     return { ...found, prepare: () => this.#stage(decisions, stamp.atMs) };
   }
 
-  #lessStaged(commit: MutationCommitted, { staged }: CatalogState): MutationCommitted {
-    const entry = commit.read && staged.get(partId(this.#context.id, commit.read.table));
+  #withoutStagedTiles(commit: MutationCommitted, { staged }: CatalogState): MutationCommitted {
+    const entry = commit.read && staged.get(entryIdOf(this.#context.id, commit.read.table));
     return entry === undefined ? commit : withStaged(commit, entry);
   }
 
@@ -281,18 +283,18 @@ class ChangeCommit {
 
   #headerOf(table: TableId) {
     const { member, clock } = this.#deps;
-    return { id: partId(this.#context.id, table), table, member, atMs: clock.nowMs() };
+    return { id: entryIdOf(this.#context.id, table), table, member, atMs: clock.nowMs() };
   }
 
   /** Ends the staged changes that no commit has applied. If that fails, recovery does it. */
   async #endStaging(): Promise<void> {
     const { id, log } = this.#context;
     for (const entry of [...this.#deps.catalog.state.staged.values()])
-      if (entry.id === partId(id, entry.table)) await log.end(entry.id).catch(() => {});
+      if (entry.id === entryIdOf(id, entry.table)) await log.end(entry.id).catch(() => {});
   }
 
   /** Throws ValidationException if no table has the rows of the mutation that is to be undone. */
-  #checkReverted({ tiles }: CatalogState): void {
+  #requireUndoable({ tiles }: CatalogState): void {
     const { clock, keepDeletedMs = Number.POSITIVE_INFINITY } = this.#deps;
     const { reverts, companions = [] } = this.#mutation;
     if (reverts === undefined || this.#context.isFollowUp) return;

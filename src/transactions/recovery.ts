@@ -24,7 +24,7 @@ export interface RecoveryDeps extends TransactionLogDeps {
   /** Returns the names of the running processes. Absent on a single server. */
   readonly runningMembers: (() => readonly string[]) | undefined;
   /** Whether this process recovers the transactions of processes that are gone. */
-  readonly isOurs: () => boolean;
+  readonly recoversOthers: () => boolean;
 }
 
 const POLL_MS = 1000;
@@ -34,7 +34,7 @@ export class Recovery {
   readonly #log: TransactionLog;
   readonly #rollback: Rollback;
   readonly #stopping: AbortSignal;
-  readonly #task: BackgroundTask;
+  readonly #tasks: readonly BackgroundTask[];
   /** When the process of an entry was first missed, by the entry's id. */
   #missingSinceMs = new Map<string, number>();
   /** The ids of the entries that the latest attempt has failed to end. */
@@ -50,10 +50,13 @@ export class Recovery {
     this.#log = log;
     this.#rollback = rollback;
     this.#stopping = stopping;
-    const run = () => this.#endAbandoned().finally(() => this.#endFirstRun());
-    const { timers, runningMembers } = deps;
-    const runsAtStart = runningMembers === undefined;
-    this.#task = new BackgroundTask({ timers, intervalMs: POLL_MS, runsAtStart, run });
+    const common = { timers: deps.timers, intervalMs: POLL_MS };
+    const runsAtStart = deps.runningMembers === undefined;
+    const rollBack = () => this.#endAbandoned(true).finally(() => this.#endFirstRun());
+    // A long rollback must not delay the end of a lock, for which writes are waiting.
+    this.#tasks = [() => this.#endAbandoned(false), rollBack].map(
+      (run) => new BackgroundTask({ ...common, runsAtStart, run }),
+    );
     transactionMetrics(deps.registry, () => this.#failing.size);
   }
 
@@ -63,16 +66,17 @@ export class Recovery {
    */
   async start(): Promise<void> {
     const { timers, runningMembers } = this.#deps;
-    this.#task.start();
+    for (const task of this.#tasks) task.start();
     if (runningMembers === undefined)
       await within(timers, { limitMs: RECOVERY_AT_START_MS_MAX, late: () => {} }, this.firstRun);
   }
 
-  stop(): Promise<void> {
-    return this.#task.stop();
+  async stop(): Promise<void> {
+    await Promise.all(this.#tasks.map((task) => task.stop()));
   }
 
-  async #endAbandoned(): Promise<void> {
+  /** Ends either the entries that have appended rows, or the others. */
+  async #endAbandoned(withRows: boolean): Promise<void> {
     const { catalog, logger } = this.#deps;
     const abandoned = this.#abandoned();
     for (const id of this.#failing)
@@ -80,7 +84,7 @@ export class Recovery {
     for (const { id, table: tableId } of abandoned) {
       const entry = catalog.tableById(tableId);
       const insert = openInsert(catalog.state.inserts, id);
-      if (entry === undefined) continue;
+      if (entry === undefined || (insert !== undefined) !== withRows) continue;
       // The rows of a dropped table cannot be deleted until it is restored.
       if (insert && entry.droppedMs !== undefined && !insert.createsTable) continue;
       const table = tableResource({ database: entry.database, table: entry.name });
@@ -98,10 +102,10 @@ export class Recovery {
   }
 
   #abandoned(): readonly OpenEntry[] {
-    const { catalog, clock, member, runningMembers, isOurs } = this.#deps;
+    const { catalog, clock, member, runningMembers, recoversOthers } = this.#deps;
     const open = openEntries(catalog.state).filter(({ id }) => !this.#log.isExecuting(id));
     if (runningMembers === undefined) return open;
-    const running = open.length > 0 && isOurs() ? runningMembers() : undefined;
+    const running = open.length > 0 && recoversOthers() ? runningMembers() : undefined;
     const nowMs = clock.elapsedMs();
     const missing = open.filter((entry) => running?.includes(entry.member) === false);
     const sinceMs = new Map(missing.map(({ id }) => [id, this.#missingSinceMs.get(id) ?? nowMs]));

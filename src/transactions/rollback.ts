@@ -82,8 +82,8 @@ export class Rollback {
         await this.#change(insert, (table, context) => planUnusedMeasure(table, name, context));
       } catch (error) {
         if (this.#signal.aborted || !isRefusal(error)) throw error;
-        // Other clients are writing, who may use these names too.
-        return;
+        // A name stays if other clients have rows with it. While they write, that may hold for any.
+        if (error.name !== 'ValidationException') return;
       }
     }
   }
@@ -131,7 +131,7 @@ export function rollbackParts(
 }
 
 /** Whether a mutation was refused, as opposed to interrupted by a fault of the server. */
-function isRefusal(error: unknown): boolean {
+function isRefusal(error: unknown): error is ServiceError {
   if (!(error instanceof ServiceError)) return false;
   return error.name !== 'ServiceUnavailableException' && error.name !== 'InternalServerException';
 }

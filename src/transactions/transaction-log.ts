@@ -31,7 +31,8 @@ export interface Committed {
 }
 
 /**
- * What all attempts of a transaction share. An attempt that committed before `sinceMs` is another.
+ * What all attempts of a transaction share. A key expires: a commit with it before `sinceMs`
+ * belongs to an earlier transaction.
  */
 export interface RetryKey {
   readonly key: string;
@@ -46,8 +47,8 @@ export function transactionIdOf(uniqueText: string): string {
 }
 
 /** Returns the id of a lock or of staged changes, from which their transaction can be told. */
-export function partId(transaction: string, part: 'lock' | TableId): string {
-  return `${transaction}-${part}`;
+export function entryIdOf(transaction: string, what: 'lock' | TableId): string {
+  return `${transaction}-${what}`;
 }
 
 /** Returns the result of the attempt with this key that has committed, if one has. */
@@ -74,7 +75,7 @@ export class TransactionLog {
     this.#deps = deps;
   }
 
-  /** Runs a transaction's work. Recovery leaves its entries alone until then. */
+  /** Runs a transaction's work. Recovery leaves its entries alone until the work has ended. */
   async executing<T>(id: string, work: () => Promise<T>): Promise<T> {
     this.#executing.add(id);
     try {
@@ -155,7 +156,7 @@ export class TransactionLog {
   /** Makes all writes to the table wait, on every member, while `work` runs. */
   async whileLocked<T>(transaction: string, table: TableId, work: () => Promise<T>): Promise<T> {
     const { catalog, clock, member, catalogBarrier } = this.#deps;
-    const lock = { id: partId(transaction, 'lock'), table, member };
+    const lock = { id: entryIdOf(transaction, 'lock'), table, member };
     try {
       await catalog.commit(() => ({ kind: 'table-locked', lock, atMs: clock.nowMs() }));
       await catalogBarrier();
@@ -187,7 +188,7 @@ export class TransactionLog {
 
 export type OpenEntry = Pick<OpenInsert, 'id' | 'table' | 'member'>;
 
-/** Lists what unfinished transactions hold. Those that are quick to end come first. */
+/** Lists what unfinished transactions hold. */
 export function openEntries({ locks, staged, inserts }: CatalogState): readonly OpenEntry[] {
   return [...locks, ...staged.values(), ...inserts.open];
 }

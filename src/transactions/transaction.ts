@@ -36,8 +36,8 @@ export interface AppendOptions {
    */
   readonly read?: { readonly position: LogIndex; readonly lastUpsert: string | undefined };
   /**
-   * Present if the table is still staged (catalog/tables/decide-staged-table.ts). This publishes
-   * it, and an abort discards it.
+   * Present for a new table that is still hidden (catalog/tables/decide-staged-table.ts). This
+   * gives it its name, and an abort discards it.
    */
   readonly publish?: () => Promise<void>;
 }
@@ -62,12 +62,13 @@ export class Transaction {
     this.#rollback = rollback;
   }
 
-  /** Whether it has anything to commit. */
-  get hasChanges(): boolean {
-    return this.#hasAltered || this.hasRows;
+  /** False if it was a statement such as DROP … IF EXISTS that found nothing to do. */
+  get hasWork(): boolean {
+    return this.#hasAltered || this.isAboutRows;
   }
 
-  get hasRows(): boolean {
+  /** Whether it appends or changes rows, even if there turn out to be none. */
+  get isAboutRows(): boolean {
     return (this.#appended ?? this.#change) !== undefined;
   }
 
@@ -121,7 +122,7 @@ export class Transaction {
     const appended = this.#countsEqualRows
       ? this.#appended?.written
       : await this.#appended?.count();
-    if (this.hasRows) signal.throwIfAborted();
+    if (this.isAboutRows) signal.throwIfAborted();
     const ending =
       appended === undefined
         ? undefined
@@ -157,7 +158,8 @@ export class Transaction {
     );
     if (appended === undefined) return 'none';
     if (!isDone) return 'pending';
-    return insert.createsTable ? 'table-removed' : 'removed';
+    const isKept = this.#deps.catalog.tableById(insert.table) !== undefined;
+    return insert.createsTable && !isKept ? 'table-removed' : 'removed';
   }
 
   /** Keeps a retry of DROP TABLE, for example, from reaching a later table of the same name. */

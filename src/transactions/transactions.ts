@@ -29,9 +29,14 @@ export interface TransactionsDeps extends TransactionDeps, RecoveryDeps {
 }
 
 export interface TransactionRequest {
-  /** It must be that of no other attempt (transactionIdOf()). The default is a random one. */
+  /**
+   * A result of transactionIdOf(), which is unique to this attempt. The default is a random one.
+   */
   readonly id?: string;
-  /** What all attempts share. Of the attempts with one key, at most one commits. */
+  /**
+   * What all attempts share. Of the attempts with one key, at most one commits rows. A change of
+   * the catalog is not repeated by an attempt that begins after another has succeeded.
+   */
   readonly key?: string | undefined;
   /** For how long after a commit its key means the same. The default is CHANGE_REPEATED_MS_MAX. */
   readonly keyLastsMs?: number;
@@ -86,9 +91,9 @@ export class Transactions {
     return this.#recovery.stop();
   }
 
-  /** Whether a transaction with this key would get the result of an earlier attempt. */
-  hasCommitted(key: string | undefined): boolean {
-    return committedWith(this.#deps.catalog.state, this.#retryOf({ key })) !== undefined;
+  /** Returns the result that a transaction with this key would get from an earlier attempt. */
+  committedWith(key: string | undefined): Committed | undefined {
+    return committedWith(this.#deps.catalog.state, this.#retryOf({ key }));
   }
 
   /**
@@ -106,19 +111,20 @@ export class Transactions {
     const committed = await log.executing(id, async () => {
       try {
         const earlier = retry && (await this.#earlierAttempt(retry));
+        // The process of that attempt may have ended before it could log the change.
+        if (earlier !== undefined && earlier.rows > 0) this.#audit(request, earlier);
         if (earlier !== undefined) return earlier;
         signal.throwIfAborted();
         await work(transaction);
         const own = await transaction.commit();
-        if (own.id === id && transaction.hasChanges)
-          this.#audit(request, transaction.hasRows && own);
+        if (own.id === id && transaction.hasWork)
+          this.#audit(request, transaction.isAboutRows ? own : undefined);
         return own;
       } catch (error) {
         throw await this.#aborted(transaction, request, request.clientError?.(error) ?? error);
       }
     });
-    // Even if another attempt or statement has made the change, the sender relies on it from now
-    // on.
+    // The sender relies on the change from now on, even if someone else has made it.
     await catalogBarrier();
     return committed;
   }
@@ -136,12 +142,13 @@ export class Transactions {
     return committedWith(catalog.state, retry);
   }
 
-  #audit({ audit }: TransactionRequest, ofRows: Committed | false): void {
+  /** `result` is absent for a change of the catalog, which has no rows to count. */
+  #audit({ audit }: TransactionRequest, result: Committed | undefined): void {
     if (audit === undefined) return;
     const { operations, resource, by } = audit;
     for (const operation of operations) {
       const isLast = operation === operations.at(-1);
-      const details = ofRows && isLast && { rows: ofRows.rows, mutationId: ofRows.id };
+      const details = result && isLast && { rows: result.rows, mutationId: result.id };
       this.#deps.auditLog.changed({ operation, resource, ...by, ...details });
     }
   }

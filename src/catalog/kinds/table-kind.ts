@@ -8,7 +8,7 @@ import { FUTURE_WINDOW_MS } from '../../base/limits/write.ts';
 import { quotedText } from '../../base/text/sql-quotes.ts';
 import type { KeyType, TableTraits } from './table-traits.ts';
 
-/** The first instant of 2200. With the default retention, it expires after all timestamps end. */
+/** The first instant of 2200. With the default retention, rows of this time never expire. */
 export const LOOKUP_TIME = 7_258_118_400_000_000_000n;
 
 /** The measure name of rows that have none, in a table that has none yet. */
@@ -22,12 +22,14 @@ export interface SeriesMaxima {
   readonly perJob: number | undefined;
 }
 
-/** The member that stores a kind in a schema or an export. A table of Timestream has none. */
+/**
+ * The JSON property that stores a kind in a schema or an export. A table of Timestream has none.
+ */
 interface KindJson {
   readonly traits?: TableTraits | undefined;
 }
 
-/** The same member in a response of DescribeTable. */
+/** The same property in a response of DescribeTable. */
 export interface KindDescription {
   readonly Traits?: TableTraits | undefined;
 }
@@ -44,7 +46,10 @@ export class TableKind {
   readonly timeColumn: string | undefined;
   /** The same, unless it is the usual `time`. No other column can have that name. */
   readonly renamedTime: string | undefined;
-  /** The name of the time column, unless it is the usual one or a primary key confirms its role. */
+  /**
+   * A time column with an unusual name, in a table without a primary key. The table may be meant as
+   * a list, which errors about this column then suggest.
+   */
   readonly doubtfulTime: string | undefined;
   /** The time with which all rows are stored, if there is one. */
   readonly fixedTime: bigint | undefined;

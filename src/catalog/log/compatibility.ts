@@ -69,14 +69,14 @@ const FEATURES = {
   /** Objects are divided by series, and tiles are merged although they have hot rows. */
   retiling: { format: 10 },
   'dropped-manifests': { format: 10 },
-  /** A frozen generation is written to the WAL again. */
+  /** Rows that cannot be sealed are written to the WAL again, so that it can be truncated. */
   'logging-again': { format: 11 },
   /** Appended rows have hidden columns for their order, and writes probe for such rows. */
   'arrival-order': { format: 11 },
   /** The hot rows that an upsert replaces are kept within their generation. */
   'replacing-in-place': { format: 11 },
   'downsampled-views': { format: 11, refusal: MATERIALIZED_VIEWS },
-  /** A table has more labels than it can have in use. */
+  /** Names of metrics and labels that have no rows do not count towards a table's limits. */
   'unused-names': { format: 11 },
   'account-moves': { format: 11, refusal: 'accounts can move once these members are upgraded' },
   /** Operations on several tables are committed together. */

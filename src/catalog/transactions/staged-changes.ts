@@ -68,7 +68,8 @@ export function stagingOperations(
       room -= bytes;
     }
   }
-  // After a fence, the new objects may have been deleted as orphans, or may have erased rows.
+  // The read set makes staging fail once the table's epoch has been raised (tiles/read-set.ts). The
+  // new objects may then have been deleted as orphans, or may contain rows that have been erased.
   const read = commit.read && { read: { ...commit.read, tiles: [] } };
   return groups.map((tiles) => ({
     kind: 'changes-staged',

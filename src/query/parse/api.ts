@@ -145,3 +145,4 @@ export function withDefaultOrder(sql: string, column: number): string {
   );
   return `${sql.slice(0, last?.until)} ORDER BY ${column + 1}`;
 }
+export type { AnyStatement } from './ast-definitions.ts';

@@ -44,7 +44,7 @@ export function newChanges(
     reached: crashingAt(context),
     member: rows.name,
     runningMembers: rows.peers && (() => runningMembers(rows)),
-    isOurs: () => isFirst(memory),
+    recoversOthers: () => isFirst(memory),
     isOwned: (tile) => memory.isOwned(shardOf(tile, catalog.state)),
     catalogBarrier: async () => await rows.catalogBarrier?.pass(),
   });

@@ -11,7 +11,7 @@
  */
 
 import type { Caller } from '../../base/caller.ts';
-import { validation } from '../../base/errors.ts';
+import { ServiceError, validation } from '../../base/errors.ts';
 import { QUERY_CALL_WAIT_MS_MIN, QUERY_STRING_BYTES_MAX } from '../../base/limits/query.ts';
 import { UNLOAD_CALL_WAIT_MS_MAX } from '../../base/limits/unload.ts';
 import { nowNanos } from '../../host/clock.ts';
@@ -25,9 +25,12 @@ import type {
   QueryResult,
 } from '../../query/execute/api.ts';
 import { ClientTokens, PageTokens, SnapshotLender, scanInsights } from '../../query/execute/api.ts';
+import { parseStatement } from '../../query/parse/api.ts';
 import { FixedPages, pageBytesMax } from '../../query/results/api.ts';
+import type { Committed } from '../../transactions/api.ts';
 import type { DispatchDeps } from '../dispatch.ts';
 import { dispatch } from '../dispatch.ts';
+import { repeatedResult } from '../result-columns.ts';
 import type { SentStatement } from '../sent-statement.ts';
 import { retryKeyOf } from '../sent-statement.ts';
 import {
@@ -215,8 +218,12 @@ class Queries implements LocalQueryService {
     return this.#clientTokens.earlier(request, (queryId) => {
       const run = this.#runs.get(queryId);
       if (run?.facts.isChange && run.state !== 'finished') return true;
-      return this.#options.changes?.transactions.hasCommitted(retryKeyOf(request)) === true;
+      return this.#committedBefore(request) !== undefined;
     });
+  }
+
+  #committedBefore(request: QueryRequest): Committed | undefined {
+    return this.#options.changes?.transactions.committedWith(retryKeyOf(request));
   }
 
   async #begin(request: QueryRequest): Promise<RunPage> {
@@ -233,6 +240,12 @@ class Queries implements LocalQueryService {
       if (earlier !== undefined && prepared.kind === 'query') prepared.release();
       return earlier ?? this.#start(request, prepared);
     } catch (error) {
+      const isDenied = error instanceof ServiceError && error.name === 'AccessDeniedException';
+      const committed = isDenied ? undefined : this.#committedBefore(request);
+      if (committed !== undefined) {
+        const repeated = repeatedResult(parseStatement(request.sql), committed);
+        return this.#start(request, { kind: 'fixed', result: repeated, uses: [] });
+      }
       metrics.queries.inc({ outcome: 'refused' });
       throw request.promql ? error : withEquivalent(error, request.sql);
     } finally {

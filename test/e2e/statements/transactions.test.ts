@@ -3,10 +3,12 @@ import { QueryCommand } from '@aws-sdk/client-timestream-query';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type ClockedServer, startClockedServer } from '../../support/servers/clocked-server.ts';
 
+const ARGS = ['--log-level', 'info'];
+
 let clocked: ClockedServer;
 
 beforeAll(async () => {
-  clocked = await startClockedServer({ args: ['--log-level', 'info'] });
+  clocked = await startClockedServer({ args: ARGS });
   await clocked.rows(
     'CREATE TABLE labs.events (time timestamp, door varchar, badge bigint) WITH (append_only = true)',
   );
@@ -41,6 +43,26 @@ test('a change can be repeated for an hour, and a query for five minutes', async
   for (const send of changes) await expect(send()).rejects.toThrow('can no longer be repeated');
   expect(await clocked.rows('SELECT count(*) FROM labs.events')).toEqual([['1']]);
   expect(await clocked.rows('SELECT count(*) FROM labs.scratch')).toEqual([['0']]);
+});
+
+test('after a restart, a retry gets its result although it would be invalid by now', async () => {
+  await clocked.rows('CREATE TABLE labs.doors (time timestamp, door varchar, a bigint, b bigint)');
+  const changes = [
+    retried('ALTER TABLE labs.doors RENAME COLUMN a TO c'),
+    retried(
+      "INSERT INTO labs.doors (time, door, b) VALUES (now(), 'east', 1) RETURNING mutation_id",
+    ),
+    retried('DELETE FROM labs.doors WHERE b = 1'),
+    retried('ALTER TABLE labs.doors DROP COLUMN b'),
+    retried('CREATE TABLE labs.doors_copy AS SELECT * FROM labs.events'),
+  ];
+  const results = [];
+  for (const send of changes) results.push(await send());
+  const { dataDir } = clocked.server;
+  await clocked.server.kill();
+  clocked = await startClockedServer({ dataDir, args: ARGS });
+  for (const [at, send] of changes.entries()) expect(await send()).toEqual(results[at]);
+  await expect(retried('ALTER TABLE labs.doors DROP COLUMN b')()).rejects.toThrow('does not exist');
 });
 
 test.each([

@@ -1,4 +1,6 @@
-/** Series are renamed in tiles that are split by series, while rows keep arriving in all of them. */
+/**
+ * Series are renamed in tiles that are split by series, while rows keep arriving in all of them.
+ */
 import { expect, test } from 'vitest';
 import { testSeed } from '../../support/test-seed.ts';
 import { scriptedCell } from './scripted-cell.ts';

@@ -1,7 +1,7 @@
 /**
  * A client that writes, deletes, restores, updates, moves, imports and erases the rows of its own
- * series in the shared table, while other clients do the same with theirs. An UPDATE adds to the old
- * values, so one that is executed twice shows.
+ * series in the shared table, while other clients do the same with theirs. An UPDATE adds to the
+ * old values, so one that is executed twice shows.
  *
  * A request that may have been duplicated could take effect again later, and a statement with an
  * unknown outcome could take effect at any time. The client then leaves the series alone and starts

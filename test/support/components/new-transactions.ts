@@ -13,7 +13,7 @@ const ALONE = {
   random: systemRandom,
   auditLog: NO_AUDIT_LOG,
   logger: createLogger({ level: 'silent', format: 'json' }),
-  isOurs: () => true,
+  recoversOthers: () => true,
   isOwned: () => true,
   creatorOf: () => OWNER,
   catalogBarrier: async () => {},

@@ -1,4 +1,6 @@
-/** Commits changes of tiles to the data directory of a stopped server, which would not make them. */
+/**
+ * Commits changes of tiles to the data directory of a stopped server, which would not make them.
+ */
 import { pino } from 'pino';
 import { expect } from 'vitest';
 import { type CatalogState, catalogModel, type TileOperation } from '../../../src/catalog/api.ts';

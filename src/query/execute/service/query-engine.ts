@@ -28,7 +28,10 @@ export type ExecuteSql = (
   types: readonly ('bigint' | 'double' | 'varchar')[],
 ) => Promise<readonly ResultRow[]>;
 
-/** A read of the server's own, which no client pages through. */
+/**
+ * A read of the server's own, which no client pages through. With `read` or `promql`, the text in
+ * `sql` only describes it for the log.
+ */
 export interface OwnRead extends Pick<StatementRequest, 'caller' | 'sql' | 'read' | 'promql'> {
   readonly signal: AbortSignal;
 }
