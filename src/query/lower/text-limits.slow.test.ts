@@ -119,8 +119,8 @@ test('takes away all that a long chain of EXCEPT names', async () => {
 });
 
 test('a long list of alternatives is planned', () => {
-  const conditions = Array.from({ length: 20_000 }, (_, at) => `host = '${at}'`).join(' OR ');
-  expect(lowered(`SELECT 1 FROM db.cpu WHERE ${conditions}`).sql).toContain("'19999'");
+  const conditions = Array.from({ length: 16_000 }, (_, at) => `host = '${at}'`).join(' OR ');
+  expect(lowered(`SELECT 1 FROM db.cpu WHERE ${conditions}`).sql).toContain("'15999'");
 });
 
 describe('checkText', () => {

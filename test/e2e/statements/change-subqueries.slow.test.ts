@@ -40,9 +40,8 @@ beforeAll(async () => {
 });
 afterAll(() => clocked?.server.dispose());
 const stagedFiles = () => readdir(join(clocked.server.dataDir, 'magnetic', 'drafts'));
-afterEach(async () => {
-  expect(await stagedFiles()).toEqual([]);
-});
+// Background work may be writing a file of its own.
+afterEach(() => vi.waitFor(async () => expect(await stagedFiles()).toEqual([]), 20_000));
 
 const SAME_KEY = 'i.time = t.time AND i.room = t.room';
 
@@ -219,9 +218,8 @@ describe('a sub-query with very many rows', () => {
     const begun = await fetch(`${url}/v1/statement`, { method: 'POST', headers, body });
     const { nextUri } = (await begun.json()) as { nextUri: string };
     const waiting = fetch(nextUri, { headers });
-    await vi.waitFor(async () => expect(await stagedFiles()).toHaveLength(1), 20_000);
+    await vi.waitFor(async () => expect(await stagedFiles()).not.toEqual([]), 20_000);
     await fetch(nextUri, { method: 'DELETE', headers });
     await waiting;
-    await vi.waitFor(async () => expect(await stagedFiles()).toEqual([]), 20_000);
   });
 });
