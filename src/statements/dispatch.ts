@@ -35,7 +35,7 @@ import { runDefinition } from './ddl/definitions.ts';
 import { equalRowsWarning, type PreparedInsert, runInsert } from './insert/run-insert.ts';
 import { runMerge } from './insert/run-merge.ts';
 import { runMutation, runWithSubqueries } from './mutate/run-mutation.ts';
-import { StagedFile } from './mutate/staged-file.ts';
+import { SpoolFile } from './mutate/spool-file.ts';
 import {
   ALTER_COLUMNS,
   definitionColumns,
@@ -95,8 +95,8 @@ function withQuery(query: PreparedQuery, run: StatementRun, deps: DispatchDeps):
     return { columns, source, isChange: false, writesRows: true };
   }
   const changes = changesOf(deps, run);
-  const isStaged = (change ?? insertion?.merge?.deletion) !== undefined;
-  const file = isStaged ? new StagedFile(query, request, engine) : undefined;
+  const isSpooled = (change ?? insertion?.merge?.deletion) !== undefined;
+  const file = isSpooled ? new SpoolFile(query, request, engine) : undefined;
   const own = insertion
     ? inserting(
         { ...run, insertion, lookup: query.planned.lookup, readAt: query.position },
@@ -110,7 +110,7 @@ function withQuery(query: PreparedQuery, run: StatementRun, deps: DispatchDeps):
 
 function inserting(
   insert: PreparedInsert,
-  file: StagedFile | undefined,
+  file: SpoolFile | undefined,
   deps: ChangeDeps,
 ): QueryChange {
   const { insertion } = insert;
@@ -133,7 +133,7 @@ function inserting(
 
 function mutating(
   change: AnalysedChange,
-  file: StagedFile,
+  file: SpoolFile,
   run: StatementRun,
   deps: ChangeDeps,
 ): QueryChange {

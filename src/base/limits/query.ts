@@ -204,12 +204,12 @@ export const MUTATION_CONDITIONS_MAX = 5000;
  * Rows that the sub-queries of a DELETE or UPDATE return together, or that a MERGE with a DELETE
  * clause affects. They are kept in a local file, which is read for each object. @public
  */
-export const STAGED_ROWS_MAX = 100_000_000;
+export const SPOOLED_ROWS_MAX = 100_000_000;
 /**
  * Sub-queries of a DELETE or UPDATE. One query computes them all, and its memory grows with the
  * square of their number. A correlated one counts once for each table that it reads. @public
  */
-export const STAGED_SUBQUERIES_MAX = 40;
+export const SPOOLED_SUBQUERIES_MAX = 40;
 /** WHEN clauses of a MERGE. Each adds a branch to the expression of every column. @public */
 export const MERGE_CLAUSES_MAX = 100;
 /** Named queries in one WITH. @public */

@@ -27,9 +27,9 @@ import {
   textLiterals,
 } from '../../magnetic/api.ts';
 import { contentOf } from '../../operators/api.ts';
-import { type AnalysedChange, isStaged, isVolatileCall, walk } from '../../query/analyse/api.ts';
+import { type AnalysedChange, isSpooled, isVolatileCall, walk } from '../../query/analyse/api.ts';
 import { ScannedTable } from '../../query/execute/api.ts';
-import { lowerQuery, stagedFile, stagedValue } from '../../query/lower/api.ts';
+import { lowerQuery, spooledValue, spoolFile } from '../../query/lower/api.ts';
 import { columnName, type PlanContext, planQuery, type ScanPlan } from '../../query/plan/api.ts';
 import type { CatalogLookup } from '../../query/resolve/api.ts';
 
@@ -152,14 +152,14 @@ export function selectedRows(
   const changedDimensions = targets.flatMap((each) =>
     each.kind === 'dimension' ? each.dimensionId : [],
   );
-  const staged = new Map(
-    plan.scans.filter(isStaged).map((scan) => [scan.scan, stagedRows(scan, change)]),
+  const spooled = new Map(
+    plan.scans.filter(isSpooled).map((scan) => [scan.scan, spooledRows(scan, change)]),
   );
   const selectFrom = (source: Omit<ObjectsRead, 'columns'>) => {
     const read = { ...source, columns: held, where: request };
     const stored = assertDefined(objectsRelation(read), 'a relation');
     const own = `(SELECT ${items.join(', ')} FROM (${stored}))`;
-    return renderSql(sql, (id) => staged.get(id) ?? own);
+    return renderSql(sql, (id) => spooled.get(id) ?? own);
   };
   const selectIn = (object: FileOfRows) => selectFrom({ objects: [object], hasPositions: true });
   const searchIn: Search = (objects) =>
@@ -197,9 +197,9 @@ export function selectedRows(
 }
 
 /** Returns the operand of FROM for a scan of the file that has the rows of sub-queries. */
-function stagedRows({ columns }: ScanPlan, { stagedPath }: AnalysedChange): string {
-  const items = columns.map(({ name, source }) => `${stagedValue(source)} AS ${name}`);
-  const file = stagedFile(assertDefined(stagedPath, 'the file of staged rows'));
+function spooledRows({ columns }: ScanPlan, { spoolPath }: AnalysedChange): string {
+  const items = columns.map(({ name, source }) => `${spooledValue(source)} AS ${name}`);
+  const file = spoolFile(assertDefined(spoolPath, 'the file of spooled rows'));
   return `(SELECT ${items.join(', ')} FROM ${file})`;
 }
 

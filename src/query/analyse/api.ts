@@ -61,7 +61,7 @@ export {
   noteOn,
 } from './statements/definitions.ts';
 export type { Insertion } from './statements/insert.ts';
-export { isStaged } from './statements/staged-rows.ts';
+export { isSpooled } from './statements/spooled-rows.ts';
 export type { TableColumn } from './statements/table-columns.ts';
 export { retentionOf, type TableProperties } from './statements/table-properties.ts';
 export type { Unload } from './statements/unload.ts';

@@ -14,7 +14,7 @@ import { checkText } from './text.ts';
 export { isLargeJoin, sortsAllRows, threadBytesOf } from './memory-estimates.ts';
 /** @public */
 export { NATIVE_STRING_FUNCTIONS } from './native-strings.ts';
-export { stagedFile, stagedValue, writeStaged } from './staged-file.ts';
+export { spooledValue, spoolFile, writeSpooled } from './spool-file.ts';
 
 /** Throws ValidationException for a query that is too deep or too large (text.ts). */
 export function lowerQuery(

@@ -22,10 +22,10 @@ export {
   scansOf,
 } from './scan-plan.ts';
 export {
-  stageSubqueries,
+  spoolSubqueries,
   timeBoundsOf,
   withTimeBounds,
-} from './staged-subqueries.ts';
+} from './spooled-subqueries.ts';
 export {
   type Cut,
   cutsOf,

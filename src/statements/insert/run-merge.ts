@@ -11,7 +11,7 @@ import { tableResource } from '../../base/caller.ts';
 import { MERGE_ACTIONS } from '../../query/resolve/api.ts';
 import type { Committed, Transaction } from '../../transactions/api.ts';
 import type { RowBatches } from '../change-pages.ts';
-import type { StagedFile } from '../mutate/staged-file.ts';
+import type { SpoolFile } from '../mutate/spool-file.ts';
 import { type ChangeDeps, inTransaction } from '../sent-statement.ts';
 import { RowCopy } from './row-copy.ts';
 import { appendToTable, type PreparedInsert } from './run-insert.ts';
@@ -19,7 +19,7 @@ import { appendToTable, type PreparedInsert } from './run-insert.ts';
 /** `batches` are the rows of the query, or those of `file.source` if the statement deletes. */
 export async function runMerge(
   merge: PreparedInsert & { readonly signal: AbortSignal },
-  { file, batches }: { readonly file: StagedFile | undefined; readonly batches: RowBatches },
+  { file, batches }: { readonly file: SpoolFile | undefined; readonly batches: RowBatches },
   deps: ChangeDeps,
 ): Promise<Committed> {
   const { insertion, request, signal } = merge;

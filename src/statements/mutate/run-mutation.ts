@@ -10,7 +10,7 @@ import type { Committed } from '../../transactions/api.ts';
 import type { RowBatches } from '../change-pages.ts';
 import type { ChangeDeps, StatementRun } from '../sent-statement.ts';
 import { inTransaction } from '../sent-statement.ts';
-import type { StagedFile } from './staged-file.ts';
+import type { SpoolFile } from './spool-file.ts';
 
 /** Resolves when the change is durable and visible on all members. */
 export function runMutation(
@@ -28,7 +28,7 @@ export function runMutation(
 /** Runs the sub-queries of a statement into a file, and then the statement, which reads that. */
 export async function runWithSubqueries(
   change: AnalysedChange,
-  { file, batches }: { readonly file: StagedFile; readonly batches: RowBatches },
+  { file, batches }: { readonly file: SpoolFile; readonly batches: RowBatches },
   run: StatementRun & { readonly signal: AbortSignal },
   deps: ChangeDeps,
 ): Promise<Committed> {

@@ -3,7 +3,7 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PrepareQueryCommand } from '@aws-sdk/client-timestream-query';
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
-import { STAGED_ROWS_MAX, STAGED_SUBQUERIES_MAX } from '../../../src/base/limits/query.ts';
+import { SPOOLED_ROWS_MAX, SPOOLED_SUBQUERIES_MAX } from '../../../src/base/limits/query.ts';
 import { trinoHeaders } from '../../support/clients/trino-call.ts';
 import { type ClockedServer, startClockedServer } from '../../support/servers/clocked-server.ts';
 
@@ -39,9 +39,9 @@ beforeAll(async () => {
     SELECT bin(time, 1d) AS time, sum(w) AS w FROM labs.inc GROUP BY 1`);
 });
 afterAll(() => clocked?.server.dispose());
-const stagedFiles = () => readdir(join(clocked.server.dataDir, 'magnetic', 'drafts'));
+const spoolFiles = () => readdir(join(clocked.server.dataDir, 'magnetic', 'drafts'));
 // Background work may be writing a file of its own.
-afterEach(() => vi.waitFor(async () => expect(await stagedFiles()).toEqual([]), 20_000));
+afterEach(() => vi.waitFor(async () => expect(await spoolFiles()).toEqual([]), 20_000));
 
 const SAME_KEY = 'i.time = t.time AND i.room = t.room';
 
@@ -196,8 +196,8 @@ test('the number of sub-queries is limited', async () => {
     const values = Array.from({ length }, (_, at) => `(SELECT max(w) + ${at} FROM labs.inc)`);
     return run(`DELETE FROM ${table} WHERE n IN (${values})`);
   };
-  await expect(deletion(STAGED_SUBQUERIES_MAX + 1)).rejects.toThrow('more than 40 sub-queries');
-  expect(await deletion(STAGED_SUBQUERIES_MAX)).toBe('20');
+  await expect(deletion(SPOOLED_SUBQUERIES_MAX + 1)).rejects.toThrow('more than 40 sub-queries');
+  expect(await deletion(SPOOLED_SUBQUERIES_MAX)).toBe('20');
 });
 
 describe('a sub-query with very many rows', () => {
@@ -207,7 +207,7 @@ describe('a sub-query with very many rows', () => {
 
   test('is refused', async () => {
     const sql = deletion(`${NUMBERS}, (VALUES 1, 2) c (z)`);
-    await expect(run(sql)).rejects.toThrow(`at most ${STAGED_ROWS_MAX} rows`);
+    await expect(run(sql)).rejects.toThrow(`at most ${SPOOLED_ROWS_MAX} rows`);
   });
 
   test('leaves no file when it is cancelled', async () => {
@@ -218,7 +218,7 @@ describe('a sub-query with very many rows', () => {
     const begun = await fetch(`${url}/v1/statement`, { method: 'POST', headers, body });
     const { nextUri } = (await begun.json()) as { nextUri: string };
     const waiting = fetch(nextUri, { headers });
-    await vi.waitFor(async () => expect(await stagedFiles()).not.toEqual([]), 20_000);
+    await vi.waitFor(async () => expect(await spoolFiles()).not.toEqual([]), 20_000);
     await fetch(nextUri, { method: 'DELETE', headers });
     await waiting;
   });

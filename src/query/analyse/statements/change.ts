@@ -6,7 +6,7 @@
  *     EXPLAIN DELETE FROM db.t WHERE x > 1      ──► SELECT count(*) AS rows FROM db.t WHERE x > 1
  *
  * All three are analysed as queries, so a condition has the same meaning and the same error
- * messages as in a SELECT. Sub-queries stay in the tree until query/plan/staged-subqueries.ts
+ * messages as in a SELECT. Sub-queries stay in the tree until query/plan/spooled-subqueries.ts
  * replaces them.
  */
 
@@ -37,8 +37,8 @@ export interface AnalysedChange {
   readonly values: readonly NewValue[];
   /** The highest column id in use. */
   readonly lastColumn: ColumnId;
-  /** The file that the staged scans in `rows` read (staged-rows.ts), once it has been written. */
-  readonly stagedPath?: string;
+  /** The file that the spooled scans in `rows` read (spooled-rows.ts), once it has been written. */
+  readonly spoolPath?: string;
 }
 
 /** A statement that selects its rows by an id or a name instead of a condition. */

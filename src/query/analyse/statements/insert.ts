@@ -44,7 +44,7 @@ interface Merging {
   readonly clauses: readonly ast.MergeClause['kind'][];
   /**
    * Present if it has a DELETE clause. The last column of its query is then true for the rows to be
-   * deleted, and this statement finds them among the staged rows of the query (staged-rows.ts).
+   * deleted, and this statement finds them among the spooled rows of the query (spooled-rows.ts).
    */
   readonly deletion: AnalysedChange | undefined;
 }

@@ -36,7 +36,7 @@ import {
   tableColumnsOf,
 } from './insert.ts';
 import { checkMergeKey, isStoredRow, withCheckedKeys } from './merge-keys.ts';
-import { stagedName, stagedScan } from './staged-rows.ts';
+import { spooledName, spooledScan } from './spooled-rows.ts';
 import type { TableColumn } from './table-columns.ts';
 import { hasKeyOf, isKey, type Rows, sortedByKey, storedRows, storedValue } from './upsert.ts';
 
@@ -69,7 +69,7 @@ export function analyseMerge(
   const { rows, isDeleted } = affectedRows(statement, schema, analysis);
   const marks = isDeleted ? [isDeleted] : [];
   const columns = [...rows.values.map(({ column }) => column), ...marks].map((column) =>
-    outputOf(stagedName(column), column),
+    outputOf(spooledName(column), column),
   );
   // A statement that only inserts replaces no row, not even one that is written meanwhile.
   const changesRows = clauses.some(({ kind }) => kind !== 'merge-insert');
@@ -234,7 +234,7 @@ function converted(value: Expression, column: TableColumn, { numbers }: Target, 
   throw analysisError(at, `Cannot set column '${column.name}' ${types}`);
 }
 
-/** DELETE FROM table WHERE EXISTS (a staged row that has the mark, and the same key) */
+/** DELETE FROM table WHERE EXISTS (a spooled row that has the mark, and the same key) */
 function deletionOf(
   statement: ast.Merge,
   { values }: Rows,
@@ -243,7 +243,7 @@ function deletionOf(
 ): AnalysedChange {
   const stored = storedRows(targetRelation(statement), analysis);
   const keys = values.filter(({ target }) => isKey(target));
-  const input = stagedScan(analysis.scan(), [isDeleted, ...keys.map(({ column }) => column)]);
+  const input = spooledScan(analysis.scan(), [isDeleted, ...keys.map(({ column }) => column)]);
   const conditions = [columnExpression(isDeleted), hasKeyOf(keys, stored, statement.at)];
   const relation: Relation = { kind: 'filter', input, condition: conjunction(conditions)! };
   const query = { relation, column: isDeleted };

@@ -26,7 +26,7 @@ import {
   type PlannedMetrics,
   planPromqlCalls,
 } from '../../physical/plan-metrics.ts';
-import { type PlanContext, planQueryInSteps, stageSubqueries } from '../../plan/api.ts';
+import { type PlanContext, planQueryInSteps, spoolSubqueries } from '../../plan/api.ts';
 import { analysed } from '../../resolve/analyse-allowed.ts';
 import { CatalogLookup, type Reader, type Use } from '../../resolve/catalog-lookup.ts';
 import type { StoredRead } from '../../resolve/stored-reads.ts';
@@ -127,10 +127,10 @@ export function* planInSteps(
   yield;
   const [parameter] = queryOf(statement)?.parameters ?? [];
   if (parameter) throw validation(`The query has no value for its parameter @${parameter.name}`);
-  const staged = statement.kind === 'change' ? stageSubqueries(statement.change) : undefined;
-  const query = statement.kind === 'change' ? staged?.query : queryOf(statement);
+  const spooled = statement.kind === 'change' ? spoolSubqueries(statement.change) : undefined;
+  const query = statement.kind === 'change' ? spooled?.query : queryOf(statement);
   if (query === undefined) return { kind: 'other', statement, lookup, context };
-  if (staged ?? (statement.kind === 'insert' && statement.insertion.merge?.deletion)) {
+  if (spooled ?? (statement.kind === 'insert' && statement.insertion.merge?.deletion)) {
     // Only DuckDB can write the result to a staging file.
     fastPaths = new FastPaths([...fastPaths.disabled, 'direct_rows', 'direct_groups']);
     context = { nowNanos: now, fastPaths };
@@ -163,7 +163,7 @@ export function* planInSteps(
     times,
     ...(inner.kind === 'unload' && { unload: inner.unload }),
     ...(inner.kind === 'insert' && { insertion: inner.insertion }),
-    ...(staged && { change: staged.change }),
+    ...(spooled && { change: spooled.change }),
   };
   return lookup.usesPromql ? withMetrics(planned, planPromqlCalls(plan, lookup, context)) : planned;
 }

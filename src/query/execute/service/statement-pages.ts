@@ -30,7 +30,7 @@ import { cacheInHeap } from '../../../host/memory/memory-budget.ts';
 import { ReadCancelled, SummaryCache } from '../../../magnetic/api.ts';
 import { RunFailure, THRESHOLDS } from '../../../operators/api.ts';
 import { TileDictionaries } from '../../../scan/api.ts';
-import { writeStaged } from '../../lower/api.ts';
+import { writeSpooled } from '../../lower/api.ts';
 import { afterExchanges, exchangesOf, type PhysicalPlan } from '../../physical/physical-plan.ts';
 import { fitsInPlace } from '../../physical/placement.ts';
 import { type ResultRow, valuesOf } from '../../results/encoding/typed-values.ts';
@@ -73,7 +73,7 @@ interface Running {
   /** Whether an earlier plan has given up. */
   readonly hasGivenUp: boolean;
   /** Present if the rows go to this local file. */
-  readonly stagedPath?: string;
+  readonly spoolPath?: string;
 }
 
 /** Makes the result of a statement from the rows of its query, as INSERT and UNLOAD do. */
@@ -123,8 +123,8 @@ export class StatementPages {
   }
 
   /** Writes the rows of a query to a local file. The only row of the result has their count. */
-  intoFile(prepared: PreparedQuery, request: StatementRequest, stagedPath: string): PageSource {
-    const running = { request, analysis: undefined, hasGivenUp: false, stagedPath };
+  intoFile(prepared: PreparedQuery, request: StatementRequest, spoolPath: string): PageSource {
+    const running = { request, analysis: undefined, hasGivenUp: false, spoolPath };
     return this.#retriedRowsOf(prepared, running);
   }
 
@@ -211,8 +211,8 @@ export class StatementPages {
   /** Runs a plan that has no exchanges. */
   #run(prepared: PreparedQuery, running: Running): PageSource {
     const { release, pinObject } = prepared;
-    const { stagedPath } = running;
-    const physical = stagedPath === undefined ? prepared.physical : intoFile(prepared, stagedPath);
+    const { spoolPath } = running;
+    const physical = spoolPath === undefined ? prepared.physical : intoFile(prepared, spoolPath);
     const inWorker = () =>
       new FallbackPages(
         this.#inWorkerPool({ physical, release, pinObject }, queueingOf(running.request)),
@@ -289,10 +289,10 @@ export class StatementPages {
 }
 
 function intoFile({ physical: { root }, planned }: PreparedQuery, path: string): PhysicalPlan {
-  assert(root.kind === 'sql', 'a query whose rows are staged ends in SQL');
+  assert(root.kind === 'sql', 'a query whose rows are spooled ends in SQL');
   const names = planned.query.columns.map(({ name }) => name);
   return {
-    root: { ...root, text: writeStaged(root.text, names, path) },
+    root: { ...root, text: writeSpooled(root.text, names, path) },
     types: [{ kind: 'bigint' }],
   };
 }

@@ -1,7 +1,7 @@
 /**
  * Prepares a DELETE or UPDATE that has sub-queries. A mutation evaluates its condition for one
  * object at a time, in SQL that can read only local files. So all that does not depend on the
- * changed row is computed beforehand, into one file (analyse/statements/staged-rows.ts):
+ * changed row is computed beforehand, into one file (analyse/statements/spooled-rows.ts):
  *
  *     DELETE FROM t WHERE EXISTS (SELECT 1 FROM s WHERE s.time = t.time AND s.x > 0)
  *
@@ -14,13 +14,13 @@
  */
 
 import { validation } from '../../base/errors.ts';
-import { STAGED_SUBQUERIES_MAX } from '../../base/limits/query.ts';
+import { SPOOLED_SUBQUERIES_MAX } from '../../base/limits/query.ts';
 import { larger, smaller } from '../../base/numbers/arithmetic.ts';
 import { ALL_TIMES } from '../../base/types.ts';
 import type { AnalysedChange, AnalysedQuery } from '../analyse/api.ts';
 import { conjunction, literal } from '../analyse/build.ts';
 import { fieldText } from '../analyse/functions/sql-text.ts';
-import { isStaged, stagedName, stagedScan } from '../analyse/statements/staged-rows.ts';
+import { isSpooled, spooledName, spooledScan } from '../analyse/statements/spooled-rows.ts';
 import { columnsMadeIn, mapInputs, ownColumnsOf, refersTo, walk } from '../analyse/tree.ts';
 import type { Column, ColumnId, Expression, Relation, Scan, ScanId } from '../analyse/typed.ts';
 import { BOOLEAN, physicalType, TIMESTAMP } from '../analyse/types.ts';
@@ -29,7 +29,7 @@ import { conjunctsOf } from './predicate.ts';
 import { scansOf } from './scan-plan.ts';
 import { trim } from './trim.ts';
 
-interface StagedChange {
+interface SpooledChange {
   /** Its result is the content of the file, and the names of its columns are those there. */
   readonly query: AnalysedQuery;
   /** The statement, whose sub-queries read only the file. */
@@ -46,38 +46,38 @@ interface Part {
  * Returns undefined if the statement needs no other rows than those that it changes. Throws
  * ValidationException if it has too many sub-queries.
  */
-export function stageSubqueries(change: AnalysedChange): StagedChange | undefined {
+export function spoolSubqueries(change: AnalysedChange): SpooledChange | undefined {
   let { lastColumn } = change;
   const newColumn: NewColumn = (type) => ({ id: ++lastColumn, type });
   const target = targetOf(change.rows);
   const computed = new Map<ScanId, Relation>();
 
-  const staged = (relation: Relation): Relation => {
+  const spooled = (relation: Relation): Relation => {
     if (relation.kind === 'single-row') return relation;
-    if (!isIndependent(relation)) return mapInputs(withEarlyFilter(relation), staged);
+    if (!isIndependent(relation)) return mapInputs(withEarlyFilter(relation), spooled);
     const mark = newColumn(BOOLEAN);
-    const scan = stagedScan(target.scan + computed.size + 1, [mark, ...columnsIn(relation)]);
+    const scan = spooledScan(target.scan + computed.size + 1, [mark, ...columnsIn(relation)]);
     const additions = [{ column: mark, expression: literal(true, BOOLEAN) }];
     computed.set(scan.scan, { kind: 'extend', input: relation, additions });
     return { kind: 'filter', input: scan, condition: columnOf(mark) };
   };
   const own = (relation: Relation): Relation =>
     mapInputs(relation, (each) =>
-      ('input' in relation && each === relation.input ? own : staged)(each),
+      ('input' in relation && each === relation.input ? own : spooled)(each),
     );
   const rows = own(change.rows);
   if (computed.size === 0) return undefined;
 
   const outputs = change.values.map(({ column }) => column.id);
-  const read = scansOf(trim(rows, outputs)).filter(isStaged);
+  const read = scansOf(trim(rows, outputs)).filter(isSpooled);
   if (read.length === 0) return undefined;
-  if (read.length > STAGED_SUBQUERIES_MAX) {
+  if (read.length > SPOOLED_SUBQUERIES_MAX) {
     const verb = change.kind.toUpperCase();
-    throw validation(`${verb} cannot have more than ${STAGED_SUBQUERIES_MAX} sub-queries`);
+    throw validation(`${verb} cannot have more than ${SPOOLED_SUBQUERIES_MAX} sub-queries`);
   }
   const parts = read.map(({ scan, columns }) => ({
     relation: computed.get(scan)!,
-    columns: columns.map(({ column }) => ({ column, name: stagedName(column) })),
+    columns: columns.map(({ column }) => ({ column, name: spooledName(column) })),
   }));
   const { relation, columns } = unionOf(parts, newColumn);
   const shown = columns.map((each) => ({ ...each, type: each.column.type, aliased: false }));
@@ -164,7 +164,7 @@ function idsOf(columns: readonly { readonly column: Column }[]): readonly Column
 
 // --- pruning by time ---
 
-/** Staged times that limit those of the changed rows. */
+/** Spooled times that limit those of the changed rows. */
 interface TimeBound {
   /** SQL for the times, over the columns of the file. */
   readonly text: string;
@@ -180,16 +180,16 @@ interface TimeBound {
 export function timeBoundsOf({ rows }: AnalysedChange): readonly TimeBound[] {
   const time = timeOf(rows);
   if (time === undefined) return [];
-  const staged = new Map(
+  const spooled = new Map(
     scansOf(rows)
-      .filter(isStaged)
+      .filter(isSpooled)
       .flatMap(({ columns }) => columns.map(({ column, source }) => [column.id, source.name])),
   );
   const isTime = (value: Expression | undefined) =>
     value?.kind === 'column' && value.column === time.id;
   const nameOf = (value: Expression | undefined): string | undefined => {
-    if (value?.kind === 'scalar-subquery') return staged.get(value.query.column.id);
-    return value?.kind === 'column' ? staged.get(value.column) : undefined;
+    if (value?.kind === 'scalar-subquery') return spooled.get(value.query.column.id);
+    return value?.kind === 'column' ? spooled.get(value.column) : undefined;
   };
   const boundsIn = (condition: Expression): readonly TimeBound[] => {
     switch (condition.kind) {
@@ -197,7 +197,7 @@ export function timeBoundsOf({ rows }: AnalysedChange): readonly TimeBound[] {
         return conditionsOf(condition.query.relation).flatMap(boundsIn);
       case 'quantified': {
         const { value, operator, quantifier, query } = condition;
-        const name = staged.get(query.column.id);
+        const name = spooled.get(query.column.id);
         if (name === undefined || quantifier !== 'any') return [];
         if (isTime(value)) return compared(operator, name);
         const at = value.kind === 'row' && operator === '=' ? value.values.findIndex(isTime) : -1;

@@ -1,30 +1,30 @@
 /**
  * A mutation evaluates its condition for one object at a time. If the condition needs other rows,
  * those of a sub-query or of a MERGE, a query first writes them to a local file. In the tree of the
- * mutation, a *staged scan* stands for that file.
+ * mutation, a *spooled scan* stands for that file.
  */
 import type { TableRef } from '../schema-lookup.ts';
 import type { Column, Scan, ScanId } from '../typed.ts';
 
 /** No table has this name. */
-const STAGED: TableRef = { database: '', table: '' };
+const SPOOLED: TableRef = { database: '', table: '' };
 
 /** Reads columns of the query that has written the file. They keep their ids. */
-export function stagedScan(scan: ScanId, columns: readonly Column[]): Scan {
+export function spooledScan(scan: ScanId, columns: readonly Column[]): Scan {
   const read = columns.map((column) => {
     return {
       column,
-      source: { name: stagedName(column), kind: 'multi', type: column.type } as const,
+      source: { name: spooledName(column), kind: 'multi', type: column.type } as const,
     };
   });
-  return { kind: 'scan', scan, table: STAGED, columns: read };
+  return { kind: 'scan', scan, table: SPOOLED, columns: read };
 }
 
 /** The name of a column in the file. */
-export function stagedName({ id }: Column): string {
+export function spooledName({ id }: Column): string {
   return `s${id}`;
 }
 
-export function isStaged({ table }: Pick<Scan, 'table'>): boolean {
-  return table === STAGED;
+export function isSpooled({ table }: Pick<Scan, 'table'>): boolean {
+  return table === SPOOLED;
 }

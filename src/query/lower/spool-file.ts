@@ -1,8 +1,8 @@
 /**
  * SQL for the local file in which a statement keeps rows for its mutation
- * (analyse/statements/staged-rows.ts). The file has the values in their physical form.
+ * (analyse/statements/spooled-rows.ts). The file has the values in their physical form.
  */
-import { STAGED_ROWS_MAX } from '../../base/limits/query.ts';
+import { SPOOLED_ROWS_MAX } from '../../base/limits/query.ts';
 import { textLiteral } from '../../base/text/sql-quotes.ts';
 import type { SqlTemplate } from '../../base/text/sql-template.ts';
 import { physicalType, type SqlType } from '../analyse/types.ts';
@@ -12,23 +12,23 @@ const OPTIONS = 'FORMAT parquet, ROW_GROUP_SIZE 16384, USE_TMP_FILE false';
 
 /**
  * Returns SQL that writes the rows of a query to the file, and returns their count. It stops when
- * they exceed STAGED_ROWS_MAX. `names` are those of the columns in the file.
+ * they exceed SPOOLED_ROWS_MAX. `names` are those of the columns in the file.
  */
-export function writeStaged(
+export function writeSpooled(
   query: SqlTemplate | string,
   names: readonly string[],
   path: string,
 ): SqlTemplate {
-  const end = `) AS t(${names.join(', ')}) LIMIT ${STAGED_ROWS_MAX + 1}`;
+  const end = `) AS t(${names.join(', ')}) LIMIT ${SPOOLED_ROWS_MAX + 1}`;
   return ['COPY (SELECT * FROM (', query, `${end}) TO ${textLiteral(path)} (${OPTIONS})`].flat();
 }
 
 /** Returns the file as an operand of FROM. */
-export function stagedFile(path: string): string {
+export function spoolFile(path: string): string {
   return `read_parquet(${textLiteral(path)}, hive_partitioning = false)`;
 }
 
 /** Returns SQL for a column of the file, with the type that it had in the query. */
-export function stagedValue({ name, type }: { readonly name: string; readonly type: SqlType }) {
+export function spooledValue({ name, type }: { readonly name: string; readonly type: SqlType }) {
   return `CAST(${name} AS ${physicalType(type)})`;
 }

@@ -1,19 +1,19 @@
 /**
  * The local file into which a statement's query writes the rows that its mutation needs: those of
- * sub-queries, or those that a MERGE affects (query/analyse/statements/staged-rows.ts).
+ * sub-queries, or those that a MERGE affects (query/analyse/statements/spooled-rows.ts).
  */
 import { validation } from '../../base/errors.ts';
-import { STAGED_ROWS_MAX } from '../../base/limits/query.ts';
+import { SPOOLED_ROWS_MAX } from '../../base/limits/query.ts';
 import { type Mutation, planWithCompanions } from '../../mutations/api.ts';
 import type { AnalysedChange } from '../../query/analyse/api.ts';
 import type { PreparedQuery, QueryEngine, ResultRow } from '../../query/execute/api.ts';
-import { stagedFile, stagedValue } from '../../query/lower/api.ts';
+import { spooledValue, spoolFile } from '../../query/lower/api.ts';
 import { timeBoundsOf, withTimeBounds } from '../../query/plan/api.ts';
 import type { PageSource } from '../../query/results/api.ts';
 import type { RowBatches } from '../change-pages.ts';
 import type { SentStatement } from '../sent-statement.ts';
 
-export class StagedFile {
+export class SpoolFile {
   /** The pages of the query, which writes the file when the first of them is requested. */
   readonly source: PageSource;
   readonly #engine: QueryEngine;
@@ -38,9 +38,9 @@ export class StagedFile {
   /** Runs the query. `batches` are the rows of `source`. Throws ValidationException. */
   async write(batches: RowBatches): Promise<void> {
     for await (const rows of batches) {
-      if (Number(rows[0]?.[0] ?? 0) <= STAGED_ROWS_MAX) continue;
+      if (Number(rows[0]?.[0] ?? 0) <= SPOOLED_ROWS_MAX) continue;
       throw validation(
-        `The sub-queries of a statement, or a MERGE that deletes, can have at most ${STAGED_ROWS_MAX} ` +
+        `The sub-queries of a statement, or a MERGE that deletes, can have at most ${SPOOLED_ROWS_MAX} ` +
           'rows. Use DISTINCT or a condition in the sub-query, or divide the statement.',
       );
     }
@@ -54,7 +54,7 @@ export class StagedFile {
     const bounds = timeBoundsOf(change);
     const aggregates = bounds.map(({ aggregate, text }) => `${aggregate}(${text})`);
     const values = bounds.length === 0 ? [] : await this.#numbers(aggregates, where, signal);
-    const bounded = { ...withTimeBounds(change, bounds, values), stagedPath: this.#path };
+    const bounded = { ...withTimeBounds(change, bounds, values), spoolPath: this.#path };
     return planWithCompanions(bounded, this.#planned.lookup, this.#planned);
   }
 
@@ -68,7 +68,7 @@ export class StagedFile {
   rows(where: string, signal: AbortSignal): AsyncGenerator<readonly ResultRow[]> {
     const { columns } = this.#planned.query;
     const types = columns.map(({ type }) => type);
-    const select = this.#select(columns.map(stagedValue), where);
+    const select = this.#select(columns.map(spooledValue), where);
     return this.#engine.rowsOverFiles(select, types, this.#sender, signal);
   }
 
@@ -85,6 +85,6 @@ export class StagedFile {
   }
 
   #select(items: readonly string[], where: string): string {
-    return `SELECT ${items.join(', ')} FROM ${stagedFile(this.#path)} WHERE ${where}`;
+    return `SELECT ${items.join(', ')} FROM ${spoolFile(this.#path)} WHERE ${where}`;
   }
 }
