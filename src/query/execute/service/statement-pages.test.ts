@@ -30,7 +30,7 @@ it('a statement fails as soon as an object cannot be fetched, and stops its frag
     fetch: () => Promise.reject(new Error('503 SlowDown')),
     release: () => void happened.push('released'),
   };
-  const source = pages.of(prepared as never, { request: { caller: {} } } as never);
+  const source = pages.of(prepared as never, { caller: {} } as never);
   const failure = source.page({ rowsMax: 1, bytesMax: 1 }).catch(({ message }) => message);
   expect(await Promise.race([failure, nextTurn()])).toContain('503 SlowDown');
   expect(happened).toEqual(['stopped', 'released']);
