@@ -28,7 +28,7 @@ import { cpuSeconds, describeMachine, peakMemoryBytes } from './lib/machine.ts';
 const SIZES = (listFlag('objects') ?? ['2000', '20000']).map(Number);
 const ONLY = listFlag('only');
 const ARGS = switchFlag('compacting') ? ['--tile-rows', '2000000'] : [];
-const PING_MS = 20;
+const PING_MS = 100;
 
 interface Measurement {
   readonly objects: number;

@@ -16,7 +16,7 @@ import {
 
 let table: ManyObjects;
 beforeAll(async () => {
-  table = await buildManyObjects(160, 8);
+  table = await buildManyObjects(128, 8);
 });
 afterAll(() => rm(table.dataDir, { recursive: true, force: true }));
 

@@ -25,6 +25,8 @@ import { writeSealJob } from './write-seal-job.ts';
 const GARBAGE_BYTES = 24 * 1024 * 1024;
 const GARBAGE_BYTES_MAX = 96 * 1024 * 1024;
 const GARBAGE_SHARE = 1 / 48;
+/** A collection takes longer than a small job, so it waits until no further job seems to follow. */
+const IDLE_MS = 100;
 
 const port = assertDefined(parentPort, 'the port of the sealing thread');
 const settings = workerData as SealThreadData;
@@ -39,6 +41,8 @@ const engine = await openEngine({
 });
 joinMemoryBudget('sealing', { engine });
 const pins = new PinClient(send);
+/** An idle thread collects nothing, and would keep the buffers of its last job. */
+const idleTimer = setTimeout(() => collectGarbageAfter(GARBAGE_BYTES / 4), IDLE_MS).unref();
 
 function send(message: FromSealThread): void {
   post(port, message);
@@ -71,8 +75,7 @@ async function handle(message: ToSealThread): Promise<void> {
     const text = String((error as Error).stack ?? error);
     send(error instanceof SealAbandoned ? { kind: 'abandoned' } : { kind: 'failed', text });
   }
-  // An idle thread collects nothing, and would keep the buffers of its last job.
-  collectGarbageAfter(GARBAGE_BYTES / 4);
+  idleTimer.refresh();
 }
 
 port.on('message', (message: ToSealThread) => void handle(message));

@@ -9,12 +9,18 @@ import { clockedServerOf } from '../servers/clocked-server.ts';
 import { makeDataDir, startTessera, type Tessera } from '../servers/tessera.ts';
 import { rowsOf } from '../sql/rows.ts';
 
-/** With this setting an object of 16 rows is complete, so compaction leaves it alone. */
-const TILE_ROWS = 32;
-const OBJECT_ROWS = TILE_ROWS / 2;
+/** With this setting a seal divides rows into objects of 20. */
+const BUILDING_TILE_ROWS = 32;
+const OBJECT_ROWS = 20;
+/** With this one compaction leaves them alone, and the seal of an upsert does not divide them. */
+const TILE_ROWS = 40;
+/** A seal writes larger objects if their entries would not fit one metadata record. */
+const OBJECTS_PER_SEAL = 50;
 const DEVICES = 4;
 const NOW_MS = Date.UTC(2026, 0, 1);
 const DAY_MS = 86_400_000;
+/** The time of the runs, which is later than all building. */
+const RUN_MS = NOW_MS + 30 * DAY_MS;
 /** The length of a label is just below that up to which the tile index lists its values. */
 const LABEL_CHARS = 950;
 
@@ -37,13 +43,17 @@ export interface LargeStatement {
   readonly after: Totals;
 }
 
-/** Selects rows with the value `v`, for the numbers below `rows` that are multiples of `step`. */
-function rowsQuery({ rows, labels }: Pick<ManyObjects, 'rows' | 'labels'>, v: number, step = 1) {
+/** Selects the rows with some numbers, of which each time has one for each device. */
+function rowsQuery(
+  { from, until, step }: { readonly from: number; readonly until: number; readonly step: number },
+  { v, labels }: { readonly v: number; readonly labels: number },
+): string {
   return `SELECT from_milliseconds(${NOW_MS - 30 * DAY_MS} + n / ${DEVICES} * 1000) AS time,
       'd' || CAST(n % ${DEVICES} AS varchar) AS device, ${labelsOf(labels)} ${v} AS v
-    FROM (SELECT a * 1000 + b AS n FROM UNNEST(sequence(0, ${Math.floor(rows / 1000)})) AS x (a),
-      UNNEST(sequence(0, 999)) AS y (b))
-    WHERE n < ${rows} AND n % ${step} = 0`;
+    FROM (SELECT ${from} + a * 1000 + b AS n
+      FROM UNNEST(sequence(0, ${Math.floor((until - from) / 1000)})) AS x (a),
+        UNNEST(sequence(0, 999)) AS y (b))
+    WHERE n < ${until} AND n % ${step} = 0`;
 }
 
 function labelsOf(count: number): string {
@@ -60,14 +70,16 @@ function start(dataDir: string, nowMs: number, args: readonly string[]): Promise
 /** Each of the `labels` is a long dimension, which makes fewer objects fill a metadata record. */
 export async function buildManyObjects(objects: number, labels = 0): Promise<ManyObjects> {
   const [dataDir, rows] = [await makeDataDir(), objects * OBJECT_ROWS];
-  const server = await start(dataDir, NOW_MS, []);
+  const server = await start(dataDir, NOW_MS, ['--tile-rows', `${BUILDING_TILE_ROWS}`]);
   try {
     const clocked = clockedServerOf(server);
     await clocked.rows('CREATE SCHEMA plant');
-    await clocked.rows(
-      `CREATE TABLE plant.readings AS ${rowsQuery({ rows, labels }, 1)} ORDER BY n`,
-    );
-    await clocked.advance('1h');
+    for (let from = 0; from < rows; from += OBJECTS_PER_SEAL * OBJECT_ROWS) {
+      const until = Math.min(rows, from + OBJECTS_PER_SEAL * OBJECT_ROWS);
+      const verb = from === 0 ? 'CREATE TABLE plant.readings AS' : 'INSERT INTO plant.readings';
+      await clocked.rows(`${verb} ${rowsQuery({ from, until, step: 1 }, { v: 1, labels })}`);
+      await clocked.advance('11m');
+    }
     assert.equal(await clocked.metric('tessera_memory_rows'), 0);
     return { dataDir, rows, labels, objects: await clocked.metric('tessera_magnetic_objects') };
   } finally {
@@ -82,7 +94,7 @@ export async function startOnCopy(
 ): Promise<Tessera> {
   const dataDir = await makeDataDir();
   await cp(table.dataDir, dataDir, { recursive: true });
-  return await start(dataDir, NOW_MS + DAY_MS, args);
+  return await start(dataDir, RUN_MS, args);
 }
 
 export function largeStatements(table: ManyObjects): readonly LargeStatement[] {
@@ -104,7 +116,7 @@ export function largeStatements(table: ManyObjects): readonly LargeStatement[] {
     },
     {
       name: 'failing upsert',
-      sql: `INSERT INTO plant.readings ${rowsQuery(table, 2, DEVICES)} UNION ALL ${tooLate}
+      sql: `INSERT INTO plant.readings ${rowsQuery({ from: 0, until: rows, step: DEVICES }, { v: 2, labels })} UNION ALL ${tooLate}
         ON CONFLICT DO UPDATE`,
       result: undefined,
       after: [rows, rows, own],
@@ -148,7 +160,7 @@ export async function runUntilKilled(
     if (failure === undefined) return 'not reached';
     const signal = await doomed.ended().catch(() => Promise.reject(failure));
     assert.equal(signal, 'SIGKILL');
-    const server = await start(doomed.dataDir, NOW_MS + DAY_MS, []);
+    const server = await start(doomed.dataDir, RUN_MS, []);
     try {
       const isApplied = point === 'change: recorded' && statement.result !== undefined;
       const before = [table.rows, table.rows, table.rows / DEVICES] as const;
