@@ -96,7 +96,8 @@ async function longestResponseMs(url: string, work: Promise<void>): Promise<numb
 function growthOf(before: Measurement | undefined, now: Measurement): string {
   if (before === undefined) return '';
   const ratio = (field: keyof Measurement) => (now[field] / before[field]).toFixed(1);
-  return `; ${ratio('objects')} × the objects, ${ratio('seconds')} × the time, ${ratio('cpu')} × the CPU`;
+  const [objects, seconds, cpu] = [ratio('objects'), ratio('seconds'), ratio('cpu')];
+  return `; ${objects} × the objects, ${seconds} × the time, ${cpu} × the CPU`;
 }
 
 /** Only an upsert writes hot rows, and so passes the points of a seal. */

@@ -15,6 +15,7 @@ interface RowBatch {
 
 /** Writes to more local tiles than this are rare, so further batches are not kept for reuse. */
 const KEPT_MAX = 4;
+const FEW_ROWS = 8;
 
 export class RowBatches {
   readonly #batches: RowBatch[] = [];
@@ -26,13 +27,18 @@ export class RowBatches {
       const existing = this.#batches[i]!;
       if (existing.generation === generation) return existing.batch;
     }
-    const entry = this.#batches[this.#count] ?? { tile, generation, batch: new WriteBatch() };
+    const entry = this.#batches[this.#count] ?? { tile, generation, batch: this.#newBatch() };
     this.#batches[this.#count] = entry;
     this.#count += 1;
     entry.tile = tile;
     entry.generation = generation;
     entry.batch.clear();
     return entry.batch;
+  }
+
+  /** A request that is spread over hundreds of tiles has few rows for each. */
+  #newBatch(): WriteBatch {
+    return this.#count < KEPT_MAX ? new WriteBatch() : new WriteBatch(FEW_ROWS, FEW_ROWS);
   }
 
   get used(): readonly RowBatch[] {

@@ -26,6 +26,12 @@ import { storedVersion } from './amendments.ts';
 import { ReplacedRows } from './replaced-rows.ts';
 import { versionToBeat } from './version-rule.ts';
 
+/**
+ * The objects that every tile has in the heap, whatever its rows. They count once it has rows, so
+ * that thousands of tiles with a few rows each fill the store as they fill the process.
+ */
+export const TILE_HEAP_BYTES = 8 * 1024;
+
 let codes = new Int32Array(0);
 
 let lastNumber = 0;
@@ -73,7 +79,7 @@ export class HotTile {
    */
   apply(entry: Entry, series: Int32Array): void {
     const { time, version, cells, shapeStart, shape } = entry;
-    this.entries++;
+    if (this.entries++ === 0) this.memory.charge(TILE_HEAP_BYTES);
     this.#shapes.trim();
     const shapes: Shape[] = [];
     for (let i = 0; i < entry.counts.shapes; i++) {

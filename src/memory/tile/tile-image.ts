@@ -18,7 +18,7 @@ import type { ChunkLayout } from '../chunks/layout.ts';
 import { type Address, addressOf, SLAB_UNITS, UNIT_BYTES } from '../chunks/slabs.ts';
 import type { TileImage } from '../contract.ts';
 import type { TileReader } from '../snapshot/tile-reader.ts';
-import { HotTile } from './hot-tile.ts';
+import { HotTile, TILE_HEAP_BYTES } from './hot-tile.ts';
 import { ImageLayouts, unpackLayouts } from './image-layouts.ts';
 import { addTexts, packTexts, Texts } from './image-texts.ts';
 
@@ -91,6 +91,7 @@ export function wholeImageOf(reader: TileReader): TileImage {
  */
 export async function tileOf(image: TileImage, arena: SharedArena): Promise<HotTile> {
   const tile = new HotTile(arena, image);
+  tile.memory.charge(TILE_HEAP_BYTES);
   await addTexts(tile.dictionary, image);
   addSeries(tile, image.series);
   const memory = memoryOf(image.slabs);

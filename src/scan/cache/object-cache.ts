@@ -70,6 +70,8 @@ interface CacheEntry extends SpaceEntry {
 const WHOLE_CELLS_MAX = 16_000_000;
 /** Memory lent for decoding, as a multiple of the estimate, since blocks come in fixed sizes. */
 const LENT_SHARE = 5 / 4;
+/** A small object borrows no spare slab. It takes this multiple only if each row is a series. */
+const LENT_SHARE_MAX = 16;
 /** The largest fraction of the cache that one object may take when it is cached on write. */
 const WRITE_THROUGH_SHARE_MAX = 1 / 4;
 
@@ -374,7 +376,9 @@ export class ObjectCache {
     const { decode, memory, magnetic } = this.#options;
     const read = { object: object.file, parts: seriesParts(object.resident, fields) };
     return magnetic.withFiles([read], claim, async (pinObject) => {
-      const lent = memory.lend(bytes === 0 ? 0 : bytes * LENT_SHARE + MEMORY_SLAB_BYTES);
+      const lent = memory.lend(
+        Math.min(bytes * LENT_SHARE + MEMORY_SLAB_BYTES, bytes * LENT_SHARE_MAX),
+      );
       let image: TileImage | undefined;
       try {
         image = await decode(object, lent, pinObject);

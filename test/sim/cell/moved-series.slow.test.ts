@@ -13,7 +13,8 @@ test(`moved rows reach the tiles of their series (seed ${testSeed})`, async () =
   const { cell, random, time, sdk, run, one } = await scriptedCell();
   const startMs = Math.floor(sdk.nowMs) - 5 * 86_400_000;
   const rowsOf = (prefix: string, round: number, v: number) => `INSERT INTO sim.fleet
-    SELECT from_milliseconds(${startMs}) + ${round}h + r * 1m, '${prefix}' || CAST(h AS varchar), ${v}
+    SELECT from_milliseconds(${startMs}) + ${round}h + r * 1m,
+      '${prefix}' || CAST(h AS varchar), ${v}
     FROM UNNEST(sequence(1, ${READINGS})) AS a(r) CROSS JOIN UNNEST(sequence(1, ${HOSTS})) AS b(h)`;
   let wasSplit = false;
   const scenario = async () => {

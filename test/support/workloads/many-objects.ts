@@ -100,6 +100,7 @@ export async function startOnCopy(
 export function largeStatements(table: ManyObjects): readonly LargeStatement[] {
   const { rows, labels } = table;
   const [own, others] = [rows / DEVICES, rows - rows / DEVICES];
+  const ofDevice = rowsQuery({ from: 0, until: rows, step: DEVICES }, { v: 2, labels });
   const tooLate = `SELECT now() + 1d, 'z', ${labelsOf(labels)} 2`;
   return [
     {
@@ -116,8 +117,7 @@ export function largeStatements(table: ManyObjects): readonly LargeStatement[] {
     },
     {
       name: 'failing upsert',
-      sql: `INSERT INTO plant.readings ${rowsQuery({ from: 0, until: rows, step: DEVICES }, { v: 2, labels })} UNION ALL ${tooLate}
-        ON CONFLICT DO UPDATE`,
+      sql: `INSERT INTO plant.readings ${ofDevice} UNION ALL ${tooLate} ON CONFLICT DO UPDATE`,
       result: undefined,
       after: [rows, rows, own],
     },
