@@ -4,6 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { cp } from 'node:fs/promises';
+import { setTimeout } from 'node:timers/promises';
 import type { CrashPoint } from '../../../src/maintenance/crash-points.ts';
 import { clockedServerOf } from '../servers/clocked-server.ts';
 import { makeDataDir, startTessera, type Tessera } from '../servers/tessera.ts';
@@ -18,6 +19,7 @@ const TILE_ROWS = 40;
 const OBJECTS_PER_SEAL = 50;
 const DEVICES = 4;
 const NOW_MS = Date.UTC(2026, 0, 1);
+const ROLLBACK_MS_MAX = 3_600_000;
 const DAY_MS = 86_400_000;
 /** The time of the runs, which is later than all building. */
 const RUN_MS = NOW_MS + 30 * DAY_MS;
@@ -136,13 +138,28 @@ async function totalsOf(server: Tessera): Promise<readonly number[]> {
   return (await rowsOf(server.query, sql)).flat().map(Number);
 }
 
-/** Throws unless the table has these totals, and its first rows are not locked. */
+/** A long rollback continues after the start of a server, and its rows stay locked. */
+async function whenUnlocked(server: Tessera, sql: string): ReturnType<typeof rowsOf> {
+  for (const untilMs = Date.now() + ROLLBACK_MS_MAX; ; await setTimeout(1000)) {
+    try {
+      return await rowsOf(server.query, sql);
+    } catch (error) {
+      if (!/has not finished/.test(String(error)) || Date.now() > untilMs) throw error;
+    }
+  }
+}
+
+/** Throws unless the table has these totals, and its first rows can be deleted. */
 export async function checkTable(server: Tessera, expected: Totals): Promise<void> {
   assert.deepEqual(await totalsOf(server), expected);
   const firstRows = `FROM plant.readings WHERE time = from_milliseconds(${NOW_MS - 30 * DAY_MS})`;
   const count = await rowsOf(server.query, `SELECT count(*) ${firstRows}`);
-  assert.deepEqual(await rowsOf(server.query, `DELETE ${firstRows}`), count);
-  assert.equal((await totalsOf(server))[0], expected[0] - Number(count[0]?.[0]));
+  assert.deepEqual(await whenUnlocked(server, `DELETE ${firstRows}`), count);
+  // Each row has the value 1, except that an UPDATE has raised those of `d0`.
+  const [rows, sum, ofDevice] = expected;
+  const deleted = Number(count[0]?.[0]);
+  const left = [rows - deleted, sum - deleted - Number(sum > rows), Math.max(0, ofDevice - 1)];
+  assert.deepEqual(await totalsOf(server), left);
 }
 
 /**
