@@ -4,6 +4,9 @@
  */
 import { rm } from 'node:fs/promises';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { needs } from '../harness/needs.ts';
+import { PREVIOUS_RELEASE, previousProgram } from '../support/servers/previous-release.ts';
+import { rowsOf } from '../support/sql/rows.ts';
 import {
   buildManyObjects,
   checkTable,
@@ -11,6 +14,7 @@ import {
   type ManyObjects,
   runStatement,
   runUntilKilled,
+  startOn,
   startOnCopy,
 } from '../support/workloads/many-objects.ts';
 
@@ -39,3 +43,22 @@ test.each([
 ] as const)('%s, killed at "%s", is %s', async (name, point, outcome) => {
   expect(await runUntilKilled(table, statement(name), point)).toBe(outcome);
 });
+
+test(
+  `the rows that a failed upsert of ${PREVIOUS_RELEASE.version} has locked are freed by an upgrade`,
+  needs('history'),
+  async () => {
+    const program = previousProgram();
+    const old = await buildManyObjects(128, 8, program);
+    onTestFinished(() => rm(old.dataDir, { recursive: true, force: true }));
+    const upsert = statement('failing upsert');
+    let server = await startOn(old, { program });
+    onTestFinished(() => server.kill());
+    await runStatement(server, upsert);
+    await expect(rowsOf(server.query, statement('DELETE').sql)).rejects.toThrow(/not finished/);
+    await server.kill();
+
+    server = await startOn(old);
+    await checkTable(server, upsert.after);
+  },
+);

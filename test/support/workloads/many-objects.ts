@@ -7,7 +7,7 @@ import { cp } from 'node:fs/promises';
 import { setTimeout } from 'node:timers/promises';
 import type { CrashPoint } from '../../../src/maintenance/crash-points.ts';
 import { clockedServerOf } from '../servers/clocked-server.ts';
-import { makeDataDir, startTessera, type Tessera } from '../servers/tessera.ts';
+import { makeDataDir, PROGRAM, startTessera, type Tessera } from '../servers/tessera.ts';
 import { rowsOf } from '../sql/rows.ts';
 
 /** With this setting a seal divides rows into objects of 20. */
@@ -63,16 +63,31 @@ function labelsOf(count: number): string {
   return Array.from({ length: count }, label).join('');
 }
 
-function start(dataDir: string, nowMs: number, args: readonly string[]): Promise<Tessera> {
+interface Start {
+  readonly nowMs?: number;
+  readonly args?: readonly string[];
+  /** Another build of the server. */
+  readonly program?: string;
+}
+
+export function startOn(
+  { dataDir }: { readonly dataDir: string },
+  { nowMs = RUN_MS, args = [], program = PROGRAM }: Start = {},
+): Promise<Tessera> {
   const tiles = args.includes('--tile-rows') ? [] : ['--tile-rows', `${TILE_ROWS}`];
-  const clock = ['--clock', 'manual', '--clock-start', `${nowMs}`];
-  return startTessera({ dataDir, args: [...clock, ...tiles, '--memory-limit', '1G', ...args] });
+  const flags = ['--clock', 'manual', '--clock-start', `${nowMs}`, '--memory-limit', '1G'];
+  return startTessera({ program, dataDir, args: [...flags, ...tiles, ...args] });
 }
 
 /** Each of the `labels` is a long dimension, which makes fewer objects fill a metadata record. */
-export async function buildManyObjects(objects: number, labels = 0): Promise<ManyObjects> {
+export async function buildManyObjects(
+  objects: number,
+  labels = 0,
+  program = PROGRAM,
+): Promise<ManyObjects> {
   const [dataDir, rows] = [await makeDataDir(), objects * OBJECT_ROWS];
-  const server = await start(dataDir, NOW_MS, ['--tile-rows', `${BUILDING_TILE_ROWS}`]);
+  const args = ['--tile-rows', `${BUILDING_TILE_ROWS}`];
+  const server = await startOn({ dataDir }, { nowMs: NOW_MS, args, program });
   try {
     const clocked = clockedServerOf(server);
     await clocked.rows('CREATE SCHEMA plant');
@@ -96,7 +111,7 @@ export async function startOnCopy(
 ): Promise<Tessera> {
   const dataDir = await makeDataDir();
   await cp(table.dataDir, dataDir, { recursive: true });
-  return await start(dataDir, RUN_MS, args);
+  return await startOn({ dataDir }, { args });
 }
 
 export function largeStatements(table: ManyObjects): readonly LargeStatement[] {
@@ -177,7 +192,7 @@ export async function runUntilKilled(
     if (failure === undefined) return 'not reached';
     const signal = await doomed.ended().catch(() => Promise.reject(failure));
     assert.equal(signal, 'SIGKILL');
-    const server = await start(doomed.dataDir, RUN_MS, []);
+    const server = await startOn(doomed);
     try {
       const isApplied = point === 'change: recorded' && statement.result !== undefined;
       const before = [table.rows, table.rows, table.rows / DEVICES] as const;
