@@ -7,11 +7,11 @@
  * back. Their time should grow in proportion to the number of objects. All results are checked.
  *
  * With `--compacting`, the server has the default size of tiles, so that it merges and compacts the
- * objects while the statement runs. With `--kills`, each statement is also run once for each crash
+ * objects while the statement runs. With `--kills`, each statement is also killed at each crash
  * point, and has to be applied entirely or not at all after the restart.
  */
 import { rmSync } from 'node:fs';
-import { CRASH_POINTS } from '../src/maintenance/crash-points.ts';
+import type { CrashPoint } from '../src/maintenance/crash-points.ts';
 import {
   buildManyObjects,
   checkTable,
@@ -29,6 +29,29 @@ const SIZES = (listFlag('objects') ?? ['2000', '20000']).map(Number);
 const ONLY = listFlag('only');
 const ARGS = switchFlag('compacting') ? ['--tile-rows', '2000000'] : [];
 const PING_MS = 100;
+
+/** A run is killed at its first point, and the recovery from that at each of the others in turn. */
+type Kills = readonly (readonly [CrashPoint, ...CrashPoint[]])[];
+
+const MUTATION_KILLS: Kills = [
+  ['change: written'],
+  ['change: put'],
+  ['change: staged'],
+  ['change: recorded'],
+];
+/** Only an upsert writes hot rows, which have to be sealed. A rollback stages nothing. */
+const UPSERT_KILLS: Kills = [
+  [
+    'seal: frozen',
+    'seal: drained',
+    'seal: written',
+    'seal: put one',
+    'seal: put all',
+    'seal: recorded',
+  ],
+  ['seal: trimmed'],
+  ['change: written', 'change: put', 'change: recorded', 'rollback: part'],
+];
 
 interface Measurement {
   readonly objects: number;
@@ -100,9 +123,10 @@ function growthOf(before: Measurement | undefined, now: Measurement): string {
   return `; ${objects} × the objects, ${seconds} × the time, ${cpu} × the CPU`;
 }
 
-/** Only an upsert writes hot rows, and so passes the points of a seal. */
 async function kill(table: ManyObjects, statement: LargeStatement): Promise<void> {
-  const passed = statement.result === undefined ? /^(seal|change|rollback):/ : /^change:/;
-  for (const point of CRASH_POINTS.filter((each) => passed.test(each)))
-    console.log(`  killed at '${point}': ${await runUntilKilled(table, statement, point)}`);
+  for (const points of statement.result === undefined ? UPSERT_KILLS : MUTATION_KILLS) {
+    const [first, ...again] = points;
+    const outcome = await runUntilKilled(table, statement, first, again);
+    console.log(`  killed at '${points.join("', then '")}': ${outcome}`);
+  }
 }

@@ -39,9 +39,15 @@ test.each([
   ['DELETE', 'change: staged', 'not applied'],
   ['UPDATE', 'change: put', 'not applied'],
   ['UPDATE', 'change: recorded', 'applied'],
-  ['failing upsert', 'rollback: part', 'not applied'],
 ] as const)('%s, killed at "%s", is %s', async (name, point, outcome) => {
   expect(await runUntilKilled(table, statement(name), point)).toBe(outcome);
+});
+
+test('the rollback of a failing upsert ends although it is killed again and again', async () => {
+  const again = ['change: put', 'rollback: part'] as const;
+  expect(await runUntilKilled(table, statement('failing upsert'), 'change: written', again)).toBe(
+    'not applied',
+  );
 });
 
 test(

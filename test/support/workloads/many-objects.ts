@@ -179,12 +179,14 @@ export async function checkTable(server: Tessera, expected: Totals): Promise<voi
 
 /**
  * Runs the statement on a server that kills itself at a crash point, and restarts the server.
+ * The rollback after that is killed at each point of `again` in turn, all of which it has to reach.
  * Throws unless the statement is then applied entirely or not at all.
  */
 export async function runUntilKilled(
   table: ManyObjects,
   statement: LargeStatement,
   point: CrashPoint,
+  again: readonly CrashPoint[] = [],
 ): Promise<'applied' | 'not applied' | 'not reached'> {
   const doomed = await startOnCopy(table, ['--crash-at', point]);
   try {
@@ -192,6 +194,7 @@ export async function runUntilKilled(
     if (failure === undefined) return 'not reached';
     const signal = await doomed.ended().catch(() => Promise.reject(failure));
     assert.equal(signal, 'SIGKILL');
+    for (const next of again) await killRollback(doomed.dataDir, next);
     const server = await startOn(doomed);
     try {
       const isApplied = point === 'change: recorded' && statement.result !== undefined;
@@ -204,5 +207,24 @@ export async function runUntilKilled(
   } finally {
     await doomed.kill();
     await doomed.dispose();
+  }
+}
+
+/** Starts a server that has a rollback to do, and waits until it has killed itself at a point. */
+async function killRollback(dataDir: string, point: CrashPoint): Promise<void> {
+  const server = await startOn({ dataDir }, { args: ['--crash-at', point] }).catch((error: Error) =>
+    // A process that a signal ends has no exit code.
+    assert.match(error.message, /ended with null while starting/),
+  );
+  if (server === undefined) return;
+  try {
+    const isServing = () => fetch(`${server.url}/ready`).then(Boolean, () => false);
+    while (await isServing()) {
+      assert.doesNotMatch(server.log(), /rolled back an unfinished/, `'${point}' was not reached`);
+      await setTimeout(200);
+    }
+    assert.equal(await server.ended(), 'SIGKILL');
+  } finally {
+    await server.kill();
   }
 }
