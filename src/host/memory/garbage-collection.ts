@@ -27,3 +27,15 @@ function usedBytes(): number {
   const { used_heap_size: heap, external_memory: external } = getHeapStatistics();
   return heap + external;
 }
+
+/** A collection takes longer than a small job, so it waits until no further job seems to follow. */
+const IDLE_MS = 100;
+
+/**
+ * An idle thread collects nothing by itself, and would keep the buffers of its last job. Returns a
+ * function to call after each job. A pause after a job then leads to collectGarbageAfter(bytes).
+ */
+export function collectGarbageWhenIdle(bytes: number): () => void {
+  const timer = setTimeout(() => collectGarbageAfter(bytes), IDLE_MS).unref();
+  return () => void timer.refresh();
+}

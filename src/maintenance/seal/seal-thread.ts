@@ -6,7 +6,7 @@
 import { parentPort, workerData } from 'node:worker_threads';
 import { assertDefined } from '../../base/assert.ts';
 import { openEngine, readRows } from '../../engine/api.ts';
-import { collectGarbageAfter } from '../../host/memory/garbage-collection.ts';
+import { collectGarbageAfter, collectGarbageWhenIdle } from '../../host/memory/garbage-collection.ts';
 import { joinMemoryBudget, processMemoryLimit } from '../../host/memory/thread-memory.ts';
 import { saveCompileCache } from '../../host/process/compiler.ts';
 import { post } from '../../host/threads/thread-messages.ts';
@@ -25,8 +25,6 @@ import { writeSealJob } from './write-seal-job.ts';
 const GARBAGE_BYTES = 24 * 1024 * 1024;
 const GARBAGE_BYTES_MAX = 96 * 1024 * 1024;
 const GARBAGE_SHARE = 1 / 48;
-/** A collection takes longer than a small job, so it waits until no further job seems to follow. */
-const IDLE_MS = 100;
 
 const port = assertDefined(parentPort, 'the port of the sealing thread');
 const settings = workerData as SealThreadData;
@@ -41,8 +39,7 @@ const engine = await openEngine({
 });
 joinMemoryBudget('sealing', { engine });
 const pins = new PinClient(send);
-/** An idle thread collects nothing, and would keep the buffers of its last job. */
-const idleTimer = setTimeout(() => collectGarbageAfter(GARBAGE_BYTES / 4), IDLE_MS).unref();
+const noteJobEnded = collectGarbageWhenIdle(GARBAGE_BYTES / 4);
 
 function send(message: FromSealThread): void {
   post(port, message);
@@ -75,7 +72,7 @@ async function handle(message: ToSealThread): Promise<void> {
     const text = String((error as Error).stack ?? error);
     send(error instanceof SealAbandoned ? { kind: 'abandoned' } : { kind: 'failed', text });
   }
-  idleTimer.refresh();
+  noteJobEnded();
 }
 
 port.on('message', (message: ToSealThread) => void handle(message));
