@@ -5,7 +5,7 @@ import type { Catalog } from '../catalog/api.ts';
 import type { Clock } from '../host/clock.ts';
 import type { Timers } from '../host/timers.ts';
 import type { QueryEngine, StatementRequest } from '../query/execute/api.ts';
-import type { AuditedChange, Committed } from '../transactions/api.ts';
+import type { AuditedChange, Committed, TransactionRequest } from '../transactions/api.ts';
 import { type Transaction, type Transactions, transactionIdOf } from '../transactions/api.ts';
 
 export interface SentStatement extends StatementRequest {
@@ -47,7 +47,12 @@ export type Audited = Pick<AuditedChange, 'operations' | 'resource'>;
 /** Runs `work` in the statement's transaction, unless an earlier attempt has committed. */
 export function inTransaction(
   { transactions, engine }: ChangeDeps,
-  { queryId, request, signal }: StatementRun & { readonly signal: AbortSignal },
+  {
+    queryId,
+    request,
+    signal,
+    commitsInParts,
+  }: StatementRun & Pick<TransactionRequest, 'signal' | 'commitsInParts'>,
   audited: Audited,
   work: (transaction: Transaction) => Promise<void>,
 ): Promise<Committed> {
@@ -59,6 +64,7 @@ export function inTransaction(
       key: retryKeyOf(request),
       audit: { ...audited, by: { accountId, accessKeyId, address, requestId } },
       signal,
+      commitsInParts,
       clientError: (error) => engine.clientError(error, queryId),
     },
     work,

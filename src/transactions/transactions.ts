@@ -40,6 +40,11 @@ export interface TransactionRequest {
   readonly key?: string | undefined;
   /** For how long after a commit its key means the same. The default is CHANGE_REPEATED_MS_MAX. */
   readonly keyLastsMs?: number;
+  /**
+   * Whether an earlier attempt may have made only the first of several commits, as a mutation with
+   * companions does for older members. The work then runs again, and skips those that were made.
+   */
+  readonly commitsInParts?: boolean | undefined;
   /** Absent for the server's own work. */
   readonly audit?: AuditedChange;
   readonly signal: AbortSignal;
@@ -113,7 +118,7 @@ export class Transactions {
         const earlier = retry && (await this.#earlierAttempt(retry));
         // The process of that attempt may have ended before it could log the change.
         if (earlier !== undefined && earlier.rows > 0) this.#audit(request, earlier);
-        if (earlier !== undefined) return earlier;
+        if (earlier !== undefined && !request.commitsInParts) return earlier;
         signal.throwIfAborted();
         await work(transaction);
         const own = await transaction.commit();

@@ -82,7 +82,8 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
     async lead(clocked, ledger) {
       await ledger.write(clocked, { rows: 30, backMinutes: 50 });
       // Long dimension values would not suit the ledger's table.
-      const [table, rows] = [`labs.${ledger.table}_wide`, 50 * OBJECTS_TO_STAGE];
+      // With the server's size of tiles, an object gets about 60 rows.
+      const [table, rows] = [`labs.${ledger.table}_wide`, 80 * OBJECTS_TO_STAGE];
       const startMs = (await clocked.now()) - 2 * rows * 1000;
       await clocked.rows(`CREATE TABLE ${table} ${LARGE_ENTRY_COLUMNS}`);
       await clocked.rows(`INSERT INTO ${table} ${largeEntryRows(startMs, 1, rows)}`);

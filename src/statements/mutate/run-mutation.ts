@@ -20,8 +20,12 @@ export function runMutation(
 ): Promise<Committed> {
   const operations = [CHANGE_ACTIONS[mutation.kind]];
   const resource = tableResource(mutation.name);
-  return inTransaction(deps, run, { operations, resource }, async (transaction) =>
-    transaction.changeRows(mutation, run.request.queueMsMax),
+  const commitsInParts = hasCommitPerTable(deps) && Boolean(mutation.companions?.length);
+  return inTransaction(
+    deps,
+    { ...run, commitsInParts },
+    { operations, resource },
+    async (transaction) => transaction.changeRows(mutation, run.request.queueMsMax),
   );
 }
 
@@ -34,12 +38,23 @@ export async function runWithSubqueries(
 ): Promise<Committed> {
   const operations = [CHANGE_ACTIONS[change.kind]];
   const resource = tableResource(change.table);
+  // Its companions are not known until the sub-queries have run.
+  const commitsInParts = hasCommitPerTable(deps);
   try {
-    return await inTransaction(deps, run, { operations, resource }, async (transaction) => {
-      await file.write(batches);
-      transaction.changeRows(await file.plan(change, run.signal), run.request.queueMsMax);
-    });
+    return await inTransaction(
+      deps,
+      { ...run, commitsInParts },
+      { operations, resource },
+      async (transaction) => {
+        await file.write(batches);
+        transaction.changeRows(await file.plan(change, run.signal), run.request.queueMsMax);
+      },
+    );
   } finally {
     await file.remove();
   }
+}
+
+function hasCommitPerTable({ catalog }: ChangeDeps): boolean {
+  return !catalog.compatibility.allows('batches');
 }
