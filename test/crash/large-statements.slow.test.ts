@@ -16,6 +16,7 @@ import {
   runUntilKilled,
   startOn,
   startOnCopy,
+  untilRolledBack,
 } from '../support/workloads/many-objects.ts';
 
 let table: ManyObjects;
@@ -65,6 +66,7 @@ test(
     await server.kill();
 
     server = await startOn(old);
+    await untilRolledBack(server);
     await checkTable(server, upsert.after);
   },
 );

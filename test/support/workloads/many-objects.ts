@@ -20,6 +20,7 @@ const OBJECTS_PER_SEAL = 50;
 const DEVICES = 4;
 const NOW_MS = Date.UTC(2026, 0, 1);
 const ROLLBACK_MS_MAX = 3_600_000;
+const ROLLED_BACK = /rolled back an unfinished INSERT/;
 const DAY_MS = 86_400_000;
 /** The time of the runs, which is later than all building. */
 const RUN_MS = NOW_MS + 30 * DAY_MS;
@@ -153,14 +154,11 @@ async function totalsOf(server: Tessera): Promise<readonly number[]> {
   return (await rowsOf(server.query, sql)).flat().map(Number);
 }
 
-/** A long rollback continues after the start of a server, and its rows stay locked. */
-async function whenUnlocked(server: Tessera, sql: string): ReturnType<typeof rowsOf> {
-  for (const untilMs = Date.now() + ROLLBACK_MS_MAX; ; await setTimeout(1000)) {
-    try {
-      return await rowsOf(server.query, sql);
-    } catch (error) {
-      if (!/has not finished/.test(String(error)) || Date.now() > untilMs) throw error;
-    }
+/** Waits for the end of the rollback that a server does after its start. */
+export async function untilRolledBack(server: Tessera): Promise<void> {
+  for (const untilMs = Date.now() + ROLLBACK_MS_MAX; !ROLLED_BACK.test(server.log()); ) {
+    assert.ok(Date.now() < untilMs, 'the rollback has not ended');
+    await setTimeout(200);
   }
 }
 
@@ -169,7 +167,7 @@ export async function checkTable(server: Tessera, expected: Totals): Promise<voi
   assert.deepEqual(await totalsOf(server), expected);
   const firstRows = `FROM plant.readings WHERE time = from_milliseconds(${NOW_MS - 30 * DAY_MS})`;
   const count = await rowsOf(server.query, `SELECT count(*) ${firstRows}`);
-  assert.deepEqual(await whenUnlocked(server, `DELETE ${firstRows}`), count);
+  assert.deepEqual(await rowsOf(server.query, `DELETE ${firstRows}`), count);
   // Each row has the value 1, except that an UPDATE has raised those of `d0`.
   const [rows, sum, ofDevice] = expected;
   const deleted = Number(count[0]?.[0]);
@@ -199,6 +197,10 @@ export async function runUntilKilled(
     try {
       const isApplied = point === 'change: recorded' && statement.result !== undefined;
       const before = [table.rows, table.rows, table.rows / DEVICES] as const;
+      if (statement.result === undefined) {
+        assert.deepEqual(await totalsOf(server), before);
+        await untilRolledBack(server);
+      }
       await checkTable(server, isApplied ? statement.after : before);
       return isApplied ? 'applied' : 'not applied';
     } finally {
@@ -220,7 +222,7 @@ async function killRollback(dataDir: string, point: CrashPoint): Promise<void> {
   try {
     const isServing = () => fetch(`${server.url}/ready`).then(Boolean, () => false);
     while (await isServing()) {
-      assert.doesNotMatch(server.log(), /rolled back an unfinished/, `'${point}' was not reached`);
+      assert.doesNotMatch(server.log(), ROLLED_BACK, `'${point}' was not reached`);
       await setTimeout(200);
     }
     assert.equal(await server.ended(), 'SIGKILL');
