@@ -6,5 +6,5 @@ export { tableGone } from './rollback.ts';
 export { Transaction } from './transaction.ts';
 export type { Committed } from './transaction-log.ts';
 export { transactionIdOf } from './transaction-log.ts';
-export type { AuditedChange, TransactionsDeps } from './transactions.ts';
+export type { AuditedChange, TransactionRequest, TransactionsDeps } from './transactions.ts';
 export { Transactions } from './transactions.ts';

@@ -6,7 +6,10 @@
 import { parentPort, workerData } from 'node:worker_threads';
 import { assertDefined } from '../../base/assert.ts';
 import { openEngine, readRows } from '../../engine/api.ts';
-import { collectGarbageAfter, collectGarbageWhenIdle } from '../../host/memory/garbage-collection.ts';
+import {
+  collectGarbageAfter,
+  collectGarbageWhenIdle,
+} from '../../host/memory/garbage-collection.ts';
 import { joinMemoryBudget, processMemoryLimit } from '../../host/memory/thread-memory.ts';
 import { saveCompileCache } from '../../host/process/compiler.ts';
 import { post } from '../../host/threads/thread-messages.ts';
