@@ -28,7 +28,7 @@ function stepsOf(step: Partial<SelectedRows>): MutationSteps {
   return new MutationSteps({ table: TABLE, request: ALL_TIMES, steps } as unknown as RowsChange);
 }
 
-it('finds the rivals of only those objects that have a matching row', () => {
+it('finds the overlaps of only those objects that have a matching row', () => {
   const deleted = Array.from({ length: 3000 }, (_, at) => {
     return { atMs: at, object: { ...objectOf(`${at}`, 0n), columns: [REPLACED_COLUMN_ID] } };
   });

@@ -261,14 +261,14 @@ export class MutationSteps {
     const inputs: StepInput[] = [];
     for (const candidate of matching) {
       if (inputs.length === countMax) break;
-      const rivals = rivalsOf(candidate, tile, matching);
-      const own = { ...candidate, basis: basisWith(candidate.basis, rivals) };
+      const overlaps = overlapsOf(candidate, tile, matching);
+      const own = { ...candidate, basis: basisWith(candidate.basis, overlaps) };
       if (this.#outcomes.has(own.basis)) {
         known.push(own);
         continue;
       }
       const matches = this.#matches.get(candidate.basis)!;
-      inputs.push({ ...own, ...rivals, matches, targets: this.#targetsOf(own, tile, context) });
+      inputs.push({ ...own, ...overlaps, matches, targets: this.#targetsOf(own, tile, context) });
     }
     return inputs.length > 0 ? { searches: [], inputs } : applyStep(tile, known, this.#outcomes);
   }
@@ -406,21 +406,21 @@ function objectsFor(
   );
 }
 
-type Rivals = Pick<StepInput, 'others' | 'newer'>;
+type Overlaps = Pick<StepInput, 'others' | 'newer'>;
 
 /** `matching` are the step's objects in the tile that may have a matching row, in their order. */
-function rivalsOf(own: StepObject, tile: Tile, matching: readonly StepObject[]): Rivals {
+function overlapsOf(own: StepObject, tile: Tile, matching: readonly StepObject[]): Overlaps {
   const { step, object, deletion } = own;
   const overlapping = (objects: readonly TileObject[]) =>
     objects.filter(
       (other) =>
         other !== object && other.minTime <= object.maxTime && object.minTime <= other.maxTime,
     );
-  const hasRivals =
+  const hasOverlaps =
     step.kind === 'check'
       ? step.among === 'moved' || step.among === 'replaced'
       : step.kind === 'undelete';
-  if (!hasRivals) return { others: [], newer: [] };
+  if (!hasOverlaps) return { others: [], newer: [] };
   const others = overlapping(tile.objects);
   if (step.kind === 'check' || step.deletedBy !== undefined) return { others, newer: [] };
   // If a row was deleted twice, the later deletion wins. The lists are in deletion order.
@@ -433,8 +433,8 @@ function rivalsOf(own: StepObject, tile: Tile, matching: readonly StepObject[]):
   return { others: [...others, ...overlapping(later.filter(hasReplacedRows))], newer: [] };
 }
 
-/** The keys of the rivals are hashed, because there may be thousands for each object. */
-function basisWith(basis: string, { others, newer }: Rivals): string {
+/** The keys of overlapping objects are hashed, because there may be thousands for each object. */
+function basisWith(basis: string, { others, newer }: Overlaps): string {
   if (others.length + newer.length === 0) return basis;
   const keys = [others, newer].map((objects) => objects.map(({ key }) => key).join());
   return `${basis};${createHash('sha256').update(keys.join(';')).digest('base64')}`;

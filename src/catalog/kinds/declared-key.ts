@@ -51,7 +51,7 @@ export function fitToKey(
 }
 
 /**
- * A line without tags has a dimension all the same, which a declared kind of table does without.
+ * Line protocol gives a row without tags a placeholder dimension. A declared kind drops it.
  */
 function isUnwantedPlaceholder(names: readonly string[], schema: TableSchema): boolean {
   if (names.length !== 1 || names[0] !== MEASUREMENT_DIMENSION) return false;

@@ -34,7 +34,7 @@ export function decodeOperation(record: CatalogRecord): Operation {
   return { kind: 'batch', operations: record.records.map(decodeSingle) };
 }
 
-/** Whether the operation can be appended as it is, also if it still gets a read set. */
+/** Whether the operation fits one record. The limit leaves room for a read set that is added later. */
 export function fitsRecord(operation: Operation): boolean {
   return Buffer.byteLength(JSON.stringify(encodeOperation(operation))) <= COMMIT_RECORD_BYTES_MAX;
 }

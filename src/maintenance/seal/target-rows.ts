@@ -13,7 +13,7 @@ export interface TargetTile {
   readonly rectangle: Rectangle;
   /** The names that the dimensions have in the keys of series, by their ids. */
   readonly seriesKeys: readonly string[];
-  /** Undefined if it is a dimension that the table does not have yet. */
+  /** Undefined if the partition key names a dimension that no row has had yet. */
   readonly partitionKey: KeyColumn | undefined;
 }
 

@@ -77,10 +77,10 @@ export interface SelectedRows {
   readonly searchIn: Search | undefined;
   /**
    * Returns SQL that writes the positions of the selected rows to a file and returns their count.
-   * Rows that have the key of a row of `rivals` are excluded. For a DELETE, the file also includes
+   * Rows that have the key of a row of `overlaps` are excluded. For a DELETE, the file also includes
    * the positions in the object's deletion list.
    */
-  sqlFor(object: FileOfRows, file: string, rivals?: Rivals): string;
+  sqlFor(object: FileOfRows, file: string, overlaps?: Overlaps): string;
   /** Returns an UPDATE of dimensions that also sets the hidden slot of its rows. */
   withSlots(slots: NewSlots): SelectedRows;
 }
@@ -96,7 +96,7 @@ interface NewSlots {
 }
 
 /** The rows that take precedence over a deleted row with the same key. */
-interface Rivals {
+interface Overlaps {
   /** All rows of these objects. */
   readonly others: readonly FileOfRows[];
   /** The rows of these objects that the statement selects. */
@@ -178,11 +178,11 @@ export function selectedRows(
     namesReplaced: scanned.measures.some(({ id }) => id === REPLACED_COLUMN_ID),
     existsIn: (object) => `SELECT 'found' FROM (${selectIn(object)}) LIMIT 1`,
     searchIn: isRepeatable(change.rows) ? searchIn : undefined,
-    sqlFor(object, file, rivals) {
+    sqlFor(object, file, overlaps) {
       const select = selectIn(object);
       if (kind === 'update')
         return updateStatement(select, { path: file, changed, dimensions: changedDimensions });
-      const left = rivals === undefined ? select : withoutRowsOf(rivals, object, selectIn);
+      const left = overlaps === undefined ? select : withoutRowsOf(overlaps, object, selectIn);
       const list = kind === 'delete' && object.base ? object.path : undefined;
       return positionsStatement(left, { path: file }, list);
     },
@@ -242,9 +242,9 @@ export function rowKeyOf(objects: readonly FileOfRows[]) {
   return { key, isSame };
 }
 
-/** Returns a query of the positions of the object's selected rows whose key no rival has. */
+/** Returns a query of the positions of the selected rows whose key no overlapping object has. */
 function withoutRowsOf(
-  { others, newer }: Rivals,
+  { others, newer }: Overlaps,
   object: FileOfRows,
   selectIn: (object: FileOfRows) => string,
 ): string {

@@ -7,7 +7,7 @@ import { textLiteral } from '../../base/text/sql-quotes.ts';
 import type { SqlTemplate } from '../../base/text/sql-template.ts';
 import { physicalType, type SqlType } from '../analyse/types.ts';
 
-/** A row group is built in memory, and the rows may be wide. */
+/** Row groups are small, because each is built in memory and the rows may be wide. */
 const OPTIONS = 'FORMAT parquet, ROW_GROUP_SIZE 16384, USE_TMP_FILE false';
 
 /**
