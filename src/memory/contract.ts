@@ -408,6 +408,8 @@ export interface MemoryStore {
   spaceCuts(generation: GenerationId, parts: number): readonly bigint[];
   /** Whether writes are being throttled for lack of memory. */
   isFull(share?: number): boolean;
+  /** Returns the bytes in use beyond a share of the limit. */
+  excessBytes(share: number): number;
   /** Bytes still available before writes are throttled. */
   readonly freeBytes: number;
   /** Sets the limit to a share of the configured one, so that the store gives way to other needs. */

@@ -308,6 +308,10 @@ class HotTiles implements MemoryStore {
     return this.#arena.usedBytes >= this.#limitBytes * share;
   }
 
+  excessBytes(share: number): number {
+    return Math.max(0, this.#arena.usedBytes - this.#limitBytes * share);
+  }
+
   get freeBytes(): number {
     return Math.max(0, this.#limitBytes - this.#arena.usedBytes);
   }

@@ -37,8 +37,8 @@ export interface ChangeDeps {
   readonly region: string;
   /** Whether deleted and replaced rows are kept for a while. */
   readonly keepsDeleted: boolean;
-  /** Whether the memory store has capacity beyond the share reserved for clients. */
-  readonly hasCapacity: () => boolean;
+  /** The bytes by which the memory store exceeds the share that loads may fill. */
+  readonly excessBytes: () => number;
 }
 
 /** The operations under whose names the audit log shows a statement, and what it is about. */

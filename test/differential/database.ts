@@ -656,7 +656,7 @@ export class Database {
       scheduler: this.#maintenance,
     };
     const transactions = newTransactions(this.transactionDeps);
-    const settings = { region: 'us-east-1', keepsDeleted: true, hasCapacity: () => true };
+    const settings = { region: 'us-east-1', keepsDeleted: true, excessBytes: () => 0 };
     const changes = { ...stores, ...settings, engine: queryEngine, transactions };
     const service = createQueryService({ engine: queryEngine, changes });
     this.#changes.set(service, changes);

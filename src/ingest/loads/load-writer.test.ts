@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { ServiceError } from '../../base/errors.ts';
 import { BATCH_RECORDS_MAX } from '../../base/limits/write.ts';
+import { Backoff } from '../../host/backoff.ts';
 import { nextTurn } from '../../host/timers.ts';
 import { MeasureShape } from '../batch/measure-shape.ts';
 import { Series } from '../batch/series.ts';
@@ -29,7 +30,7 @@ test.each([
       },
     },
     backoff: { wait: () => nextTurn(), reset() {} },
-    hasCapacity: () => true,
+    excessBytes: () => 0,
     onStored() {},
     onRefused() {},
   });
@@ -41,4 +42,39 @@ test.each([
   }
   await writer.settled();
   expect(stored).toEqual(order);
+});
+
+/** Writes one row. The memory store has the excess that `excessAt` returns for each second. */
+function writeWhenDrained(excessAt: (second: number) => number): Promise<void> {
+  let second = 0;
+  const writer = loadWriter({
+    database: 'iot',
+    table: 'events',
+    accountId: '',
+    version: 1n,
+    mayReorder: true,
+    ingest: {
+      write: async () => ({ kind: 'ingested', memoryStore: 1, magneticStore: 0, repeated: 0 }),
+    },
+    backoff: new Backoff(
+      { minDelayMs: 1000, maxDelayMs: 1000, timeLimitMs: 60_000 },
+      { clock: { elapsedMs: () => second * 1000 }, timers: { sleep: async () => void second++ } },
+    ),
+    excessBytes: () => excessAt(second),
+    onStored() {},
+    onRefused() {},
+  });
+  writer.add(Series.of('m', ['host'], ['a']), new MeasureShape([], []), 0);
+  return writer.settled();
+}
+
+test('a load waits beyond its time limit while seals keep freeing memory', async () => {
+  await expect(writeWhenDrained((second) => 20 - Math.floor(second / 50))).resolves.toBeUndefined();
+});
+
+test.each([
+  ['stays the same', () => 20],
+  ['falls and rises again', (second: number) => 20 - (second % 10)],
+])('a load stops if the excess of the memory store %s', async (_, excessAt) => {
+  await expect(writeWhenDrained(excessAt)).rejects.toThrow('The memory store is full.');
 });

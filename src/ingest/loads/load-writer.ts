@@ -16,8 +16,8 @@ interface LoadWriterOptions extends Omit<BatchWriterOptions, 'write'> {
   readonly ingest: Pick<Ingest, 'write'>;
   readonly accountId: string;
   readonly backoff: Pick<Backoff, 'wait' | 'reset'>;
-  /** Whether the memory store has capacity beyond the share reserved for clients. */
-  readonly hasCapacity: () => boolean;
+  /** The bytes by which the memory store exceeds the share that loads may fill. */
+  readonly excessBytes: () => number;
   /**
    * Whether batches of rows with keys may be written side by side, as in tables that do not append.
    */
@@ -42,9 +42,9 @@ export function loadWriter(options: LoadWriterOptions): BatchWriter {
 }
 
 async function write(batch: RecordBatch, options: LoadWriterOptions): Promise<void> {
-  const { ingest, accountId, hasCapacity, backoff, onStored, onRefused } = options;
+  const { ingest, accountId, backoff, onStored, onRefused } = options;
   for (;;) {
-    while (!hasCapacity()) await backoff.wait(new LoadStopped('The memory store is full.'));
+    if (options.excessBytes() > 0) await untilDrained(options);
     try {
       const outcome = await ingest.write(batch, accountId);
       const rejected = outcome.kind === 'rejected' ? outcome.rejected : [];
@@ -58,5 +58,17 @@ async function write(batch: RecordBatch, options: LoadWriterOptions): Promise<vo
       batch.settings.isKnownOrigin = true;
       await backoff.wait(new LoadStopped(error.message));
     }
+  }
+}
+
+/** Sealing many small tiles takes long, so the time limit starts again whenever it has progressed. */
+async function untilDrained({ excessBytes, backoff }: LoadWriterOptions): Promise<void> {
+  let least = excessBytes();
+  while (least > 0) {
+    await backoff.wait(new LoadStopped('The memory store is full.'));
+    const excess = excessBytes();
+    if (excess >= least) continue;
+    least = excess;
+    backoff.reset();
   }
 }

@@ -44,7 +44,7 @@ function newKeeper(changes: Partial<BatchLoadSchedulerOptions> = {}): BatchLoadS
     creatorOf: () => OWNER,
     clock: { nowMs: () => world.clock.nowMs(), elapsedMs: () => elapsedMs },
     timers: systemTimers,
-    hasCapacity: () => true,
+    excessBytes: () => 0,
     isOurs: () => true,
     registry: new Registry(),
     logger: {
@@ -404,7 +404,7 @@ test('a file that is replaced while its bucket fails is not loaded any further',
 test('a task that has no room for ten minutes stops, and can be resumed for a day', async () => {
   await put(`time,host,cpu\n${START_MS},a,1`);
   const TaskId = await create(MULTI);
-  const withoutRoom = { hasCapacity: () => false, timers: { ...systemTimers, sleep } };
+  const withoutRoom = { excessBytes: () => 1, timers: { ...systemTimers, sleep } };
   await newKeeper(withoutRoom).settle();
   const stopped = await describeTask(TaskId);
   expect(stopped).toMatchObject({
@@ -424,7 +424,7 @@ test('a task that has no room for ten minutes stops, and can be resumed for a da
 test('a stopped task that is resumed ends as if it had not stopped', async () => {
   await put(`time,host,cpu\n${START_MS},a,1\nx,a,1\n${START_MS},b,2`);
   const TaskId = await create(MULTI);
-  await newKeeper({ hasCapacity: () => false, timers: { ...systemTimers, sleep } }).settle();
+  await newKeeper({ excessBytes: () => 1, timers: { ...systemTimers, sleep } }).settle();
   await call('ResumeBatchLoadTask', { TaskId });
   await newKeeper().settle();
   const { TaskStatus, ProgressReport, ResumableUntil } = await describeTask(TaskId);

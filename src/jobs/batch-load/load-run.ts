@@ -68,8 +68,8 @@ export interface LoadDeps {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly creatorOf: CreatorOf;
-  /** Whether the memory store has capacity beyond the share reserved for clients. */
-  readonly hasCapacity: () => boolean;
+  /** The bytes by which the memory store exceeds the share that loads may fill. */
+  readonly excessBytes: () => number;
 }
 
 const REPLACED = 'The file was replaced while it was being loaded.';

@@ -43,7 +43,7 @@ export class RequestWriter {
       backoff: FAIL_FAST,
       version,
       settings: { load },
-      hasCapacity: () => true,
+      excessBytes: () => 0,
       // Its batches neither wait nor are retried, so they keep their order in any case.
       mayReorder: true,
       onStored: (records, repeated) => {

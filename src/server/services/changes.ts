@@ -48,6 +48,6 @@ export function newChanges(
     isOwned: (tile) => memory.isOwned(shardOf(tile, catalog.state)),
     catalogBarrier: async () => await rows.catalogBarrier?.pass(),
   });
-  const hasCapacity = (): boolean => !memory.isFull(BATCH_LOAD_MEMORY_SHARE);
-  return { ...common, transactions, hasCapacity, region: config.region };
+  const excessBytes = (): number => memory.excessBytes(BATCH_LOAD_MEMORY_SHARE);
+  return { ...common, transactions, excessBytes, region: config.region };
 }

@@ -47,7 +47,7 @@ export class RowCopy {
       accountId: deps.catalog.forAccount(table.account).accountId,
       ingest: rows,
       backoff: new Backoff(RETRY_POLICY, { ...deps, signal }),
-      hasCapacity: deps.hasCapacity,
+      excessBytes: deps.excessBytes,
       mayReorder: !table.schema.kind.keepsEqualRows,
       version: 1n,
       settings: { ...settings, origin: settings.load, onConflict: insertion.onConflict },
