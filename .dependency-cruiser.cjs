@@ -16,7 +16,7 @@ const LAYERS = [
   ['promql'],
   ['query'],
   ['maintenance', 'cells', 'cluster', 'access', 'backup'],
-  ['mutations'],
+  ['mutations', 'bulk'],
   ['transactions'],
   ['statements', 'views'],
   ['jobs'],

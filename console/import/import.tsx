@@ -14,16 +14,19 @@ import {
   withFormerNames,
 } from '../../src/import/api.ts';
 import {
+  type Batch,
+  type BatchSource,
   type DoneRows,
+  type FileStore,
   findClash,
-  importBatches,
   locationOf,
   type RejectedRow,
+  RowSender,
   type SourceHints,
   type StoredFiles,
+  sendImport,
   surveyMapping,
   withFileNames,
-  writeBatches,
 } from '../../src/import/send/api.ts';
 import { drawTable } from '../query/table-chart.ts';
 import { chosenTable } from '../query/tabs.ts';
@@ -46,7 +49,7 @@ import { Preview, withRole } from './preview.tsx';
 import { NOTHING, Progress, withRows } from './progress.tsx';
 import { NO_HINTS, Questions } from './questions.tsx';
 import { type DroppedFiles, readFiles } from './read-file.ts';
-import { rowSender } from './row-sender.ts';
+import { senderOptions } from './row-sender.ts';
 import { ensureTable, NewTableOptions } from './table-options.tsx';
 import { type FinishedImport, newLoadId, UndoImport } from './undo-import.tsx';
 
@@ -164,13 +167,14 @@ function Import({ survey }: { survey: DroppedFiles }) {
         <Sending
           start={async (controls) => {
             await ensureTable(target, mapping, options.value);
-            const batches = rowsOf(
+            const { store, source } = rowsOf(
               survey,
               { ...target, query: queryTexts },
               mapping,
               apart.value.dimension,
             );
-            return await importRows(target, controls, imported.track(batches));
+            const onBatch = (batch: Batch) => imported.add(batch);
+            return await importRows(target, controls, { store, source: { ...source, onBatch } });
           }}
           show={() => {
             showNextFiles();
@@ -448,7 +452,7 @@ function RejectedRows({ rows, positionUnit, isOneFile }: RejectedRowsProps) {
   ));
 }
 
-/** Returns the batches of an import. `dimension` distinguishes the rows of different files. */
+/** Returns what an import reads. `dimension` distinguishes the rows of different files. */
 function rowsOf(
   { store, files }: DroppedFiles,
   table: StoredFiles,
@@ -456,28 +460,33 @@ function rowsOf(
   dimension?: string,
 ) {
   if (mapping === undefined || dimension === undefined) {
-    return importBatches(store, { files, mapping, table });
+    return { store, source: { files, mapping, table } };
   }
   // Drop constant dimensions, which were only added because a record needs at least one.
   const own = Object.entries(mapping.dimensions).filter(
     ([, from]) => typeof from === 'string' || 'column' in from,
   );
   const dimensions = { ...Object.fromEntries(own), [dimension]: dimension };
-  return importBatches(store, {
-    files: withFileNames(files, dimension),
-    mapping: { ...mapping, dimensions },
-    table,
-  });
+  const named = withFileNames(files, dimension);
+  return { store, source: { files: named, mapping: { ...mapping, dimensions }, table } };
 }
 
 async function importRows(
-  to: Parameters<typeof rowSender>[0],
+  to: Parameters<typeof senderOptions>[0],
   { signal, onDone }: ImportControls,
-  batches: ReturnType<typeof importBatches>,
+  { store, source }: { readonly store: FileStore; readonly source: BatchSource },
 ): Promise<FinishedImport> {
   const { database, table } = to;
-  const sender = rowSender(to, signal);
-  await writeBatches(batches, { connections: CONNECTIONS, sender, signal, onDone });
+  const options = senderOptions(to, signal);
+  const [sender, streams] = [new RowSender(options), options];
+  await sendImport(store, source, {
+    name: to.load,
+    connections: CONNECTIONS,
+    sender,
+    streams,
+    signal,
+    onDone,
+  });
   // Do not switch to the table if the user has closed the dialog.
   signal.throwIfAborted();
   chosenTable.value = { database, table };

@@ -7,12 +7,9 @@ export class ImportedSpan {
   /** Undefined until there is a row. */
   span: Span | undefined;
 
-  /** Passes the batches on, and notes the times of their rows. */
-  async *track(batches: AsyncIterable<Batch>): AsyncGenerator<Batch> {
-    for await (const batch of batches) {
-      for (const { bytes } of batch.columns) this.#add(await ColumnReader.open(bytes));
-      yield batch;
-    }
+  /** Notes the times of the batch's rows. */
+  add({ columns }: Batch): void {
+    for (const { bytes } of columns) this.#add(ColumnReader.ofChecked(bytes));
   }
 
   #add({ rows, view, timesAt }: ColumnReader): void {

@@ -1,18 +1,18 @@
 /** Sends the records of an import to the console's server. */
-import { type BatchOutcome, RowSender } from '../../src/import/send/api.ts';
+import type { BatchOutcome, SenderOptions } from '../../src/import/send/api.ts';
 import { callWith } from '../server/request.ts';
 
 const WAIT_MS = 500;
 
-export function rowSender(
+export function senderOptions(
   target: {
     readonly database: string;
     readonly table: string;
     readonly load: string;
   },
   signal: AbortSignal,
-): RowSender {
-  return new RowSender({
+): SenderOptions {
+  return {
     ...target,
     async post(body) {
       const response = await callWith<{ readonly Outcomes: readonly BatchOutcome[] }>(
@@ -28,5 +28,5 @@ export function rowSender(
       await new Promise((resolve) => setTimeout(resolve, WAIT_MS));
       signal.throwIfAborted();
     },
-  });
+  };
 }

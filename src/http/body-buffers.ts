@@ -45,13 +45,3 @@ export class BodyBuffers {
     free.push(buffer);
   }
 }
-
-/**
- * Frees a chunk that is no longer read. Otherwise the chunks of many queued requests would trigger
- * repeated full garbage collections.
- */
-export function freeChunk({ buffer, byteLength }: Buffer): void {
-  // Node.js before 21 lacks transfer(), so the collector frees it. Small chunks share memory.
-  const { transfer } = buffer as { readonly transfer?: (bytes: number) => ArrayBuffer };
-  if (buffer.byteLength === byteLength) transfer?.call(buffer, 0);
-}

@@ -9,7 +9,8 @@ import { promisify } from 'node:util';
 import { gunzip } from 'node:zlib';
 import { ServiceError } from '../base/errors.ts';
 import { REQUEST_BODY_BYTES_MAX, REQUEST_DISCARD_BYTES_MAX } from '../base/limits/requests.ts';
-import { type BodyBuffers, freeChunk } from './body-buffers.ts';
+import { freeBytes } from '../host/memory/garbage-collection.ts';
+import type { BodyBuffers } from './body-buffers.ts';
 import type { HttpRequest } from './messages.ts';
 
 export interface RequestBody {
@@ -112,7 +113,7 @@ export async function discardBody(request: HttpRequest): Promise<void> {
   await new Promise((resolve) => {
     request.on('data', (chunk: Buffer) => {
       length += chunk.length;
-      freeChunk(chunk);
+      freeBytes(chunk);
       if (length > REQUEST_DISCARD_BYTES_MAX) request.destroy();
     });
     // An aborted request needs no handling: it has already been rejected.
@@ -170,7 +171,7 @@ class BodyReader implements RequestBody {
 
   release({ isFreed = false } = {}): void {
     if (this.#pooled !== undefined) this.#buffers.giveBack(this.#pooled);
-    if (isFreed && this.#first !== undefined) freeChunk(this.#first);
+    if (isFreed && this.#first !== undefined) freeBytes(this.#first);
     this.#pooled = undefined;
     this.#first = undefined;
   }
@@ -183,7 +184,7 @@ class BodyReader implements RequestBody {
     const at = this.#length;
     this.#length = at + chunk.length;
     if (this.#length > this.#bytesMax) {
-      freeChunk(chunk);
+      freeBytes(chunk);
       this.release({ isFreed: true });
       if (this.#length > this.#discardedMax) this.#request.destroy(tooLarge(this.#bytesMax));
     } else if (at === 0) {
@@ -191,7 +192,7 @@ class BodyReader implements RequestBody {
     } else {
       this.#makeSpace(at);
       chunk.copy(this.#pooled as Buffer, at);
-      freeChunk(chunk);
+      freeBytes(chunk);
     }
   }
 
@@ -203,7 +204,7 @@ class BodyReader implements RequestBody {
     const next = this.#buffers.take(Math.max(expected, this.#length));
     old?.copy(next, 0, 0, kept);
     if (this.#pooled !== undefined) this.#buffers.giveBack(this.#pooled);
-    if (this.#first !== undefined) freeChunk(this.#first);
+    if (this.#first !== undefined) freeBytes(this.#first);
     this.#pooled = next;
     this.#first = undefined;
   }

@@ -18,8 +18,15 @@ export { chargeSeries, dimensionsError, Series, SeriesForm } from './batch/serie
 export type { CheckedRow, EarlierRows, EarlierSources } from './conflict-checker.ts';
 export type { OtherOwners, RecordsLeft, ShardRows } from './ingest.ts';
 export { Ingest, type IngestOptions } from './ingest.ts';
+export {
+  BatchSeries,
+  type ColumnRows,
+  copyColumns,
+  NOTHING_MEASURED,
+  seriesIn,
+} from './loads/column-records.ts';
 export { LoadStopped } from './loads/load-stopped.ts';
-export { loadWriter } from './loads/load-writer.ts';
+export { type LoadWriterOptions, loadWriter } from './loads/load-writer.ts';
 export { MeasureShapes, ShapeNode } from './loads/measure-shapes.ts';
 export type { TypedRecord } from './loads/typed-records.ts';
 export { addRecord, RecentSeries } from './loads/typed-records.ts';
@@ -35,6 +42,7 @@ export { isValidVarcharSize, VALUE_LENGTH, valueCountError } from './record-rule
 export type { Rejections } from './rejection-log.ts';
 export type { StoredSeries } from './series-limits.ts';
 export { type RowGroup, storedRowsError } from './stored-rows.ts';
+export { TimeWindow } from './time-window.ts';
 export {
   ABSENT,
   BIGINT,

@@ -45,7 +45,7 @@ import type { Timers } from '../host/timers.ts';
 import type { MemoryStore, RejectedRow } from '../memory/api.ts';
 import type { Tile } from '../tiles/api.ts';
 import { admitRecords } from './admit.ts';
-import type { RecordBatch, WriteSettings } from './batch/record-batch.ts';
+import { type RecordBatch, WriteSettings } from './batch/record-batch.ts';
 import type { EarlierRows } from './conflict-checker.ts';
 import { InsertLocks } from './insert-locks.ts';
 import { type LateLosses, lateLossesOf } from './late-losses.ts';
@@ -191,6 +191,25 @@ export class Ingest {
         throw error;
       }
     });
+  }
+
+  /**
+   * Reserves the ids and the order of arrival of rows that a table appends, for a caller that
+   * stores them by other means. `positions` are theirs in the origin.
+   */
+  numberRows(origin: string, positions: number[]): { firstId: bigint; arrivalOffset: bigint } {
+    const settings = Object.assign(new WriteSettings(), { origin, takenMs: this.#clock.nowMs() });
+    return this.#appends.take({ settings, position: positions, records: positions.length });
+  }
+
+  /** Returns the INSERTs whose rows a write must not meet. Throws if it has to wait or to fail. */
+  lockedLoads(...writer: Parameters<InsertLocks['lockedLoads']>): readonly string[] | undefined {
+    return this.#locks.lockedLoads(...writer);
+  }
+
+  /** Counts records that a bulk load has stored without the memory store. */
+  countLoaded(records: number): void {
+    this.#metrics?.records.inc({ outcome: 'magnetic' }, records);
   }
 
   #store(batch: RecordBatch, accountId: string): Promise<readonly RecordOutcome[]> {
@@ -388,6 +407,7 @@ export class Ingest {
         limited,
       );
 
+    if (batch.settings.isCheck) return this.#outcomes(rows, [], 0, batch.settings);
     const losers = await storeRows(
       batch,
       rows,
@@ -437,7 +457,7 @@ export class Ingest {
     rows: RecordStates,
     losers: readonly RejectedRow[],
     lateDropped: number,
-    { isReported, expectsConflicts, isProbe }: WriteSettings,
+    { isReported, expectsConflicts, isProbe, isCheck }: WriteSettings,
   ): readonly RecordOutcome[] {
     for (const rejected of losers) {
       const row = rejected.recordIndex;
@@ -461,7 +481,7 @@ export class Ingest {
         memoryStore++;
       }
     }
-    const records = metrics?.records;
+    const records = isCheck ? undefined : metrics?.records;
     records?.inc({ outcome: 'memory' }, memoryStore);
     records?.inc({ outcome: 'magnetic' }, magneticStore - lateDropped);
     records?.inc({ outcome: 'late_dropped' }, lateDropped);

@@ -10,7 +10,7 @@ import type { Cells } from '../memory/api.ts';
 import { BIGINT, BOOLEAN, DOUBLE, TIMESTAMP, typeName, VARCHAR } from './value-type.ts';
 
 export interface ValueTarget {
-  readonly cells: Cells;
+  readonly cells: Pick<Cells, 'f64' | 'i32'>;
   readonly cell: number;
   /** A type code of value-type.ts other than VARCHAR and MULTI. */
   readonly type: number;

@@ -67,7 +67,7 @@ export class AppendCounters {
   }
 
   /** The batch is later than all before it, whatever the clock says. */
-  take({ settings, position, records }: RecordBatch): Numbering {
+  take({ settings, position, records }: Pick<RecordBatch, 'settings' | 'position' | 'records'>) {
     const { origin, invocation, places, takenMs = 0 } = settings;
     const all = position.slice(0, records).map((each) => places?.[each] ?? each);
     const last = Math.max(0, ...all);
@@ -77,7 +77,7 @@ export class AppendCounters {
     this.#nextId += BigInt(last + 1);
     const arrival = larger(this.#nextArrival, BigInt(Math.floor(takenMs)) * 1_000_000n);
     this.#nextArrival = arrival + BigInt(last - first + 1);
-    return { firstId, arrivalOffset: arrival - firstId - BigInt(first) };
+    return { firstId, arrivalOffset: settings.arrivalOffset ?? arrival - firstId - BigInt(first) };
   }
 }
 
@@ -173,8 +173,8 @@ export class ConflictingWrite {
     const { arrivalOffset } = this.#numbering;
     if (arrivalOffset === undefined) settings.source = '';
     // A further attempt gives the table its first slot, and with that an order of arrival.
-    else if (this.#schema.hasArrival || (hasTime && attempt > 0))
-      settings.arrivalOffset = arrivalOffset;
+    const hasArrival = this.#schema.hasArrival || (hasTime && attempt > 0);
+    settings.arrivalOffset = hasArrival ? arrivalOffset : undefined;
     for (const { row, series, id } of pending) {
       // All rows of a lookup table without a key conflict, so they skip the shared slots.
       const level = !hasTime && series.bytes === 0 ? attempt + ID_BITS : attempt;

@@ -3,6 +3,7 @@ export { BatchLoadScheduler } from './batch-load/batch-load-scheduler.ts';
 export { ColumnLoads } from './batch-load/load-columns.ts';
 export { modelError } from './batch-load/load-plan.ts';
 export { RowLoads } from './batch-load/load-rows.ts';
+export { LoadStreams, type StreamProgress } from './batch-load/load-streams.ts';
 export type { LoadedRows, LoadTarget } from './batch-load/request-writer.ts';
 export { notificationCounter } from './metrics.ts';
 export { NotificationQueue } from './notifications/notification-queue.ts';

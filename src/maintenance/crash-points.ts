@@ -36,6 +36,11 @@ export const CRASH_POINTS = [
   'change: staged',
   /** All tiles have the new objects. */
   'change: recorded',
+  'load: written',
+  /** An object of a bulk load is stored, but no tile references it yet. */
+  'load: put',
+  /** Its tile has it, but the rows that it has left over have not been written. */
+  'load: recorded',
   /** The rows of an aborted transaction are removed from some of its times. */
   'rollback: part',
 ] as const;

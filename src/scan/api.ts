@@ -71,7 +71,7 @@ export type { PassedBarrier } from './remote/send-fragments.ts';
 export { type RemoteReaders, sendFragments } from './remote/send-fragments.ts';
 export { withTileImages } from './remote/sent-tiles.ts';
 export { Overlaps } from './select/overlaps.ts';
-export { seriesBoundsIn } from './select/series-bounds.ts';
+export { seriesBounds, seriesBoundsIn } from './select/series-bounds.ts';
 export { withKnownCodes } from './select/text-lookups.ts';
 export {
   type MemorySource,

@@ -7,6 +7,7 @@
  */
 
 import type { Target } from '../backup/api.ts';
+import type { BulkLoadsOptions } from '../bulk/api.ts';
 import type { Clock } from '../host/clock.ts';
 import type { BackupLocation } from '../host/config/backup-config.ts';
 import type { StoreConfig } from '../host/config/config.ts';
@@ -39,6 +40,8 @@ export interface Platform {
   readonly disk: Disk;
   /** A simulation has small objects, which are read by ranges only with smaller limits. */
   readonly rangeLimits?: MagneticStoreOptions['rangeLimits'];
+  /** Its loads have few rows too, and are written as objects only with smaller limits. */
+  readonly bulkLimits?: BulkLoadsOptions['limits'];
   readonly memoryBudget: Pick<MemoryBudget, keyof MemoryBudget>;
   watchDisk(options: DiskSpaceOptions): Promise<DiskUsage>;
   startQueryWorkers(options: ConstructorParameters<typeof WorkerPool>[0]): QueryWorkers;

@@ -5,32 +5,23 @@
  */
 
 import { ServiceError } from '../base/errors.ts';
-import { INSERT_PAGE_BYTES_MAX } from '../base/limits/batch-load.ts';
 import { RunFailure } from '../operators/api.ts';
-import type { FixedResult, ResultRow } from '../query/execute/api.ts';
-import { valuesOf } from '../query/execute/api.ts';
+import type { FixedResult } from '../query/execute/api.ts';
 import type { EncodedPage, PageRequest, PageSource } from '../query/results/api.ts';
 import { FixedPages } from '../query/results/api.ts';
 
-/** The rows of a query in batches, each of which is computed on demand. */
-export type RowBatches = AsyncIterable<readonly ResultRow[]>;
+/** Yields the pages of a query in an encoding. Each is computed on demand. */
+export type QueryPages = (request: PageRequest) => AsyncIterable<Uint8Array>;
 
 export interface QueryChange {
   readonly columns: FixedResult['columns'];
   /** What the statement leaves behind if it is cancelled, as a sentence for its client. */
   readonly cancelNotice: string;
   run(
-    batches: RowBatches,
+    pages: QueryPages,
     signal: AbortSignal,
   ): Promise<{ readonly row: readonly string[]; readonly warning?: string | undefined }>;
 }
-
-const SOURCE_PAGE: PageRequest = {
-  rowsMax: Number.MAX_SAFE_INTEGER,
-  bytesMax: INSERT_PAGE_BYTES_MAX,
-  hasLongRows: true,
-  encoding: 'values',
-};
 
 export class ChangePages implements PageSource {
   readonly #source: PageSource;
@@ -47,7 +38,10 @@ export class ChangePages implements PageSource {
   async page(pageRequest: PageRequest): Promise<EncodedPage> {
     const { columns } = this.#change;
     try {
-      const { row, warning } = await this.#change.run(this.#pages(), this.#cancelling.signal);
+      const { row, warning } = await this.#change.run(
+        (request) => this.#pages(request),
+        this.#cancelling.signal,
+      );
       const page = await new FixedPages({ columns, rows: [row] }).page(pageRequest);
       return warning === undefined ? page : { ...page, warning };
     } catch (error) {
@@ -76,14 +70,14 @@ export class ChangePages implements PageSource {
     this.#isRead = true;
   }
 
-  async *#pages(): AsyncGenerator<readonly ResultRow[]> {
+  async *#pages(request: PageRequest): AsyncGenerator<Uint8Array> {
     for (let isLast = false; !isLast; ) {
       this.#cancelling.signal.throwIfAborted();
-      const page = await this.#source.page(SOURCE_PAGE);
+      const page = await this.#source.page(request);
       isLast = page.last;
       this.#isRead ||= isLast;
       this.#progress = page.progress;
-      yield valuesOf(page.rows);
+      yield page.rows;
     }
   }
 }

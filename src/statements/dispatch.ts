@@ -122,10 +122,10 @@ function inserting(
     cancelNotice: creates
       ? 'The new table is dropped, unless it was complete.'
       : 'Its rows are being removed, unless it was complete.',
-    async run(batches, signal) {
+    async run(pages, signal) {
       if (merge)
-        return { row: rowOf(await runMerge({ ...insert, signal }, { file, batches }, deps)) };
-      const result = await runInsert({ ...insert, signal }, batches, deps);
+        return { row: rowOf(await runMerge({ ...insert, signal }, { file, pages }, deps)) };
+      const result = await runInsert({ ...insert, signal }, pages, deps);
       return { row: rowOf(result), warning: equalRowsWarning(insertion, result.equalRows) };
     },
   };
@@ -141,13 +141,8 @@ function mutating(
   return {
     columns,
     cancelNotice: 'It changes nothing, unless it was complete.',
-    async run(batches, signal) {
-      const committed = await runWithSubqueries(
-        change,
-        { file, batches },
-        { ...run, signal },
-        deps,
-      );
+    async run(pages, signal) {
+      const committed = await runWithSubqueries(change, { file, pages }, { ...run, signal }, deps);
       return { row: resultRow(columns, committed) };
     },
   };

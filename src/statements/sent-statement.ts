@@ -1,6 +1,7 @@
 /** What all statements that change something have in common: a sender, and one transaction. */
 
 import { crc32 } from 'node:zlib';
+import type { BulkLoads } from '../bulk/api.ts';
 import type { Catalog } from '../catalog/api.ts';
 import type { Clock } from '../host/clock.ts';
 import type { Timers } from '../host/timers.ts';
@@ -33,6 +34,7 @@ export interface ChangeDeps {
   readonly timers: Pick<Timers, 'sleep'>;
   readonly engine: QueryEngine;
   readonly transactions: Transactions;
+  readonly bulkLoads: BulkLoads;
   /** The region of the KMS key ARN of a new database. */
   readonly region: string;
   /** Whether deleted and replaced rows are kept for a while. */

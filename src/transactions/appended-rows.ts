@@ -1,6 +1,6 @@
 /**
- * The rows that a transaction appends to one table. They take the path of all writes, but carry the
- * transaction's id, which hides and locks them until it ends
+ * The rows that a transaction appends to one table. They take the path of all writes or that of bulk
+ * loads, but carry the transaction's id, which hides and locks them until it ends
  * (docs/decisions/0052-snapshots-hide-uncommitted-rows.md).
  */
 
@@ -62,11 +62,27 @@ export class AppendedRows {
     this.signal.throwIfAborted();
     const names = this.#unrecordedMeasures(batch, insert?.newMeasures ?? []);
     if (names.length > 0) await this.#log.addMeasures(this.#id, names);
-    this.#noteTimes(batch);
+    if (batch.settings.isCheck) return await ingest.write(batch, accountId);
+    if (batch.records > 0) this.noteTimes(timesOf(batch));
     const outcome = await ingest.write(batch, accountId);
-    this.written += batch.records - (outcome.kind === 'rejected' ? outcome.rejected.length : 0);
-    this.#hasRepeated ||= outcome.repeated > 0;
+    const rejected = outcome.kind === 'rejected' ? outcome.rejected.length : 0;
+    this.noteWritten(batch.records - rejected, outcome.repeated);
     return outcome;
+  }
+
+  /** It must be called before rows of these times are stored by other means than write(). */
+  noteTimes({ minTime, maxTime }: { readonly minTime: bigint; readonly maxTime: bigint }): void {
+    const { fromTime = minTime, untilTime = maxTime } = this.times ?? {};
+    this.times = {
+      fromTime: smaller(fromTime, minTime) as Nanos,
+      untilTime: smaller(larger(untilTime, maxTime + 1n), ALL_TIMES.untilTime) as Nanos,
+    };
+  }
+
+  /** It must be called when such rows are durable. `repeated` of them were equal to stored ones. */
+  noteWritten(rows: number, repeated: number): void {
+    this.written += rows;
+    this.#hasRepeated ||= repeated > 0;
   }
 
   /** Resolves with the number of rows that the table gains, or in which it gets new values. */
@@ -94,20 +110,6 @@ export class AppendedRows {
     return count;
   }
 
-  #noteTimes({ time, records }: RecordBatch): void {
-    if (records === 0) return;
-    let [first, last] = [time.i64[0]!, time.i64[0]!];
-    for (const each of time.i64.subarray(1, records)) {
-      if (each < first) first = each;
-      if (each > last) last = each;
-    }
-    const { fromTime = first, untilTime = last } = this.times ?? {};
-    this.times = {
-      fromTime: smaller(fromTime, first) as Nanos,
-      untilTime: smaller(larger(untilTime, last + 1n), ALL_TIMES.untilTime) as Nanos,
-    };
-  }
-
   /** Returns the measure names that the batch adds to the table, which a rollback has to know. */
   #unrecordedMeasures({ series, records }: RecordBatch, recorded: readonly string[]) {
     const { measures, kind } = this.table.schema;
@@ -115,4 +117,13 @@ export class AppendedRows {
     const names = new Set(series.slice(0, records).map((each) => each!.form.measureName));
     return [...names].filter((name) => !measures.has(name) && !recorded.includes(name));
   }
+}
+
+function timesOf({ time, records }: RecordBatch): { minTime: bigint; maxTime: bigint } {
+  let [minTime, maxTime] = [time.i64[0]!, time.i64[0]!];
+  for (const each of time.i64.subarray(1, records)) {
+    if (each < minTime) minTime = each;
+    if (each > maxTime) maxTime = each;
+  }
+  return { minTime, maxTime };
 }

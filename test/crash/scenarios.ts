@@ -4,6 +4,7 @@
  * Tiles hold 100 rows, late rows are sealed once there are five, and objects have about 50 rows.
  */
 import { assertDefined } from '../../src/base/assert.ts';
+import { BULK_ROWS_MIN } from '../../src/base/limits/bulk.ts';
 import type { CrashPoint } from '../../src/maintenance/api.ts';
 import type { ClockedServer } from '../support/servers/clocked-server.ts';
 import {
@@ -89,6 +90,19 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
       await clocked.rows(`INSERT INTO ${table} ${largeEntryRows(startMs, 1, rows)}`);
       ledger.expect(`SELECT count(*) FROM ${table}`, `${rows}`);
       await clocked.rows(`DELETE FROM ${table} WHERE v % 2 = 0`);
+    },
+  },
+  load: {
+    magneticDays: 30,
+    writers: 2,
+    async lead(clocked, ledger) {
+      await ledger.write(clocked, { rows: 60, backMinutes: 50 });
+      await clocked.advance('3h');
+      // The ledger has none of these rows, so the next server has to remove those that are stored.
+      await clocked.rows(`INSERT INTO labs.${ledger.table} (host, measure_name, time, measure_value::bigint)
+        SELECT 'loaded' || CAST(device AS varchar), (SELECT min(measure_name) FROM labs.${ledger.table}),
+          ago(5h) + tick * 1s, tick
+        FROM UNNEST(sequence(1, ${BULK_ROWS_MIN / 8})) t(tick), UNNEST(sequence(1, 10)) d(device)`);
     },
   },
   rollback: {

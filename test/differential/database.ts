@@ -56,6 +56,7 @@ import { viewObjects } from '../../src/views/api.ts';
 import { refreshView, type ViewRefreshDeps } from '../../src/views/view-refresh.ts';
 import { InPlaceSealer } from '../sim/in-place-sealer.ts';
 import { accessOf } from '../support/components/access-of.ts';
+import { newBulkLoads } from '../support/components/bulk-loads.ts';
 import { InProcessWorkers, withManyRows } from '../support/components/in-process-workers.ts';
 import { OWNER } from '../support/components/new-catalog.ts';
 import { type IngestWorld, newIngest } from '../support/components/new-ingest.ts';
@@ -657,7 +658,13 @@ export class Database {
     };
     const transactions = newTransactions(this.transactionDeps);
     const settings = { region: 'us-east-1', keepsDeleted: true, excessBytes: () => 0 };
-    const changes = { ...stores, ...settings, engine: queryEngine, transactions };
+    const bulkLoads = newBulkLoads({
+      ...this.transactionDeps,
+      memory: this.world.memory,
+      ingest,
+      sealer: new InPlaceSealer(this.#engine, this.world.memory.slabs),
+    });
+    const changes = { ...stores, ...settings, engine: queryEngine, transactions, bulkLoads };
     const service = createQueryService({ engine: queryEngine, changes });
     this.#changes.set(service, changes);
     return service;

@@ -5,6 +5,8 @@
  */
 import { type Engine, EngineError, SCAN_ROWS_MAX } from '../../src/engine/api.ts';
 import type { PinObject } from '../../src/magnetic/api.ts';
+import type { SpillJob, SpillResult } from '../../src/maintenance/seal/loaded/load-protocol.ts';
+import { spillRun } from '../../src/maintenance/seal/loaded/spill-run.ts';
 import {
   SealAbandoned,
   type SealJob,
@@ -56,6 +58,13 @@ export class InPlaceSealer implements Sealer {
     const sealing = writeSealJob(this.#engineWith(fault), this.#slabs, job, options);
     this.#running.add(sealing);
     return await sealing.finally(() => this.#running.delete(sealing));
+  }
+
+  async spill(job: SpillJob): Promise<SpillResult> {
+    if (this.#isKilled) return never();
+    const spilling = spillRun(job);
+    this.#running.add(spilling);
+    return await spilling.finally(() => this.#running.delete(spilling));
   }
 
   #engineWith(fault: SealFault | undefined): Engine {

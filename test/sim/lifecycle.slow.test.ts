@@ -45,5 +45,6 @@ test(`tables match the model (seed ${seed}, ${steps} steps)`, { timeout: 600_000
   if (testSeed === 1 && steps === STEPS) {
     expect(missed).toEqual([]);
     expect(report.retiledRowsCompared).toBeGreaterThan(0);
+    expect(report.rowsLoadedDirectly).toBeGreaterThan(0);
   }
 });

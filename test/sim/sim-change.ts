@@ -17,9 +17,13 @@ export async function changeBy(
 ): Promise<number> {
   const parts = { catalog: catalog.own, caller: OWNER, memory, magnetic, clock };
   const prepared = prepareAtOnce(sql, parts);
-  if (prepared.kind !== 'other' || prepared.statement.kind !== 'change')
+  const statement = prepared.kind === 'other' ? prepared.statement : undefined;
+  if (
+    prepared.kind !== 'other' ||
+    (statement?.kind !== 'change' && statement?.kind !== 'named-change')
+  )
     throw new Error(`${sql} changes no rows`);
-  const mutation = planWithCompanions(prepared.statement.change, prepared.lookup, prepared.context);
+  const mutation = planWithCompanions(statement.change, prepared.lookup, prepared.context);
   const { signal } = new AbortController();
   return (await transactions.run({ signal }, async (own) => own.changeRows(mutation))).rows;
 }

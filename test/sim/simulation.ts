@@ -2,10 +2,11 @@
  * A random run over several tables, compared with the model every few steps. Each step is one of:
  *
  *   writes       one request; or many at once, concurrent with background work
+ *   loads        a bulk load, alone or beside writes and background work
  *   maintenance  the scheduler runs until idle; a seal, cut, compaction or merge of a random tile
  *   changes      retention, magnetic writes, the clock, rows by statements, a re-created table
  *   memory       pressure that lasts some steps; seals that run out of memory (memory-steps.ts)
- *   exits        a restart; a kill during writes, at a random point of background work
+ *   exits        a restart; a kill during writes, a statement or a load, at a random point
  *
  * Queries are opened in one step and read some steps later. The seed determines everything except
  * the order in which the engine's threads finish.
@@ -16,11 +17,13 @@ import type { Random } from '../../src/host/random.ts';
 import { CRASH_POINTS, tileSettings } from '../../src/maintenance/api.ts';
 import { spaceOf } from '../../src/memory/api.ts';
 import { UNSPLIT } from '../../src/tiles/api.ts';
+import { SMALL_LOADS } from '../support/components/bulk-loads.ts';
 import { seededRandom } from '../support/seeded-random.ts';
 import { checkFreed, checkTrimmed, treeFaults, untidiness } from './invariants.ts';
 import { MemorySteps } from './memory-steps.ts';
 import { RecordSource, type RecordWishes } from './record-source.ts';
 import { changeBy, type RowsStatement, randomChange } from './sim-change.ts';
+import { loadInto, type SimLoad } from './sim-load.ts';
 import { turn } from './sim-logs.ts';
 import { type MemoryCounters, STORE_BYTES_MAX } from './sim-memory.ts';
 import { everything, lastRows, type OpenQuery, openQuery, randomQuery } from './sim-query.ts';
@@ -88,6 +91,8 @@ export interface SimulationReport {
   rowsCompared: number;
   /** The rows that were in re-tiled objects when a whole table was compared. */
   retiledRowsCompared: number;
+  /** The rows that loads have stored without the write path. */
+  rowsLoadedDirectly: number;
   tilesMax: number;
   objectsMax: number;
 }
@@ -118,6 +123,7 @@ class Simulation {
       memory,
       rowsCompared: 0,
       retiledRowsCompared: 0,
+      rowsLoadedDirectly: 0,
       tilesMax: 0,
       objectsMax: 0,
     };
@@ -174,6 +180,8 @@ class Simulation {
       [3, 'pressure', () => this.#memorySteps.applyPressure()],
       [10, 'log again', () => this.#memorySteps.logAgain()],
       [60 * boost, 'burst', () => this.#burst()],
+      [50, 'load', () => this.#load()],
+      [10, 'killed load', () => this.#killLoading()],
       [40, 'settle', () => this.#settle()],
       [40, 'tile work', () => workOnRandomTiles(this.#world, this.#anyTable(), this.#random)],
       [60, 'query later', () => this.#queryLater()],
@@ -288,9 +296,9 @@ class Simulation {
 
   async #sendMany(
     requests: number,
-    { isDistinct, sent }: { readonly isDistinct: boolean; readonly sent: SentWrite[] },
+    options: { isDistinct: boolean; sent: SentWrite[]; taken?: Set<string> },
   ): Promise<void> {
-    const taken = new Set<string>();
+    const { isDistinct, sent, taken = new Set<string>() } = options;
     const isNarrow = this.#random.integer(2) === 0;
     for (let at = 0; at < requests; at++) {
       const table = this.#anyTable();
@@ -306,6 +314,63 @@ class Simulation {
         await turn();
       }
     }
+  }
+
+  // --- loads ---
+
+  #anyLoad(isDistinct: boolean): SimLoad & { readonly table: TableName } {
+    const table = this.#anyTable();
+    const version = BigInt(1 + this.#random.integer(3));
+    const wishes = { isDistinct, isNarrow: this.#random.integer(3) === 0 };
+    const batches = Array.from({ length: 1 + this.#random.integer(12) }, () =>
+      this.#records(table, wishes).map((record) => ({ ...record, version })),
+    );
+    return { table, batches, version };
+  }
+
+  async #load(): Promise<void> {
+    const load = this.#anyLoad(true);
+    const [world, model, records] = [this.#world, this.#model(load.table), load.batches.flat()];
+    const isQuiet = this.#random.integer(2) === 0;
+    const work = isQuiet ? undefined : this.#anyWork();
+    const loading = loadInto(world, world.newBulkLoads(SMALL_LOADS), load);
+    const sent: SentWrite[] = [];
+    const taken = new Set(records.map((record) => `${load.table} ${keyOf(record)}`));
+    for (let requests = isQuiet ? 0 : 6; requests > 0; requests--) {
+      for (let turns = this.#random.integer(300); turns > 0; turns--) await turn();
+      await this.#sendMany(1, { isDistinct: true, sent, taken });
+    }
+    const [report] = await Promise.all([loading, work]);
+    for (const one of sent) this.#accept(one.table, one.records, await one.answer, false);
+    model.forgetGenerations();
+    if (report === undefined) return await this.#takeUnanswered(load.table, records);
+    this.report.rowsLoadedDirectly += report.direct;
+    const faults = model.loaded(records, report.rejected, this.#now);
+    if (faults.length > 0) this.#fail(`a load into ${load.table}:\n${faults.join('\n')}`);
+  }
+
+  /** Kills the world during a load, which may have stored any of its rows. */
+  async #killLoading(): Promise<void> {
+    await this.#finishQueries();
+    const [world, load] = [this.#world, this.#anyLoad(true)];
+    const points = CRASH_POINTS.filter((point) => point.startsWith('load'));
+    world.dieAt(points[this.#random.integer(points.length)]);
+    let isOver = false;
+    const end = () => {
+      isOver = true;
+    };
+    loadInto(world, world.newBulkLoads(SMALL_LOADS), load).then(end, end);
+    while (!isOver && !world.isDead) await turn();
+    await world.kill();
+    await this.#open();
+    await this.#takeUnanswered(load.table, load.batches.flat());
+    const found = await untidiness(this.#world);
+    if (found.length > 0) this.#fail(`after a killed load: ${found.join('\n')}`);
+  }
+
+  async #takeUnanswered(table: TableName, records: readonly SimRecord[]): Promise<void> {
+    const found = new Set(await this.#open_(everything(table).sql).rows());
+    this.#model(table).unanswered(records, found, this.#now);
   }
 
   // --- upkeep ---
@@ -476,11 +541,8 @@ class Simulation {
       const answer = answers.get(one);
       if (answer !== undefined) this.#accept(one.table, one.records, answer, false);
     }
-    for (const one of sent) {
-      if (answers.has(one)) continue;
-      const found = new Set(await this.#open_(everything(one.table).sql).rows());
-      this.#model(one.table).unanswered(one.records, found, this.#now);
-    }
+    for (const one of sent)
+      if (!answers.has(one)) await this.#takeUnanswered(one.table, one.records);
     for (const model of this.#models.values()) model.passTime(this.#now);
     const found = await untidiness(this.#world);
     if (found.length > 0) this.#fail(`after a kill: ${found.join('\n')}`);

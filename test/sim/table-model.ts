@@ -95,6 +95,21 @@ export class TableModel {
     return faults;
   }
 
+  /**
+   * Applies a load and its report, and returns the violations in the report. Unlike a request, a
+   * load compares every row with the one that the table has, whether that is hot or sealed.
+   */
+  loaded(records: readonly SimRecord[], rejected: readonly Rejection[], nowNanos: bigint) {
+    const reasons = new Map(rejected.map(({ index, reason }) => [index, reason]));
+    return records.flatMap((record, index) => {
+      const held = this.#rows.get(keyOf(record))?.winner;
+      const isRefused = this.isOutside(record, nowNanos) || (held && isLosing(record, held));
+      if (!isRefused) this.#take(record, undefined);
+      const fault = `${index} ${keyOf(record)}: ${reasons.get(index) ?? 'should be rejected'}`;
+      return Boolean(isRefused) === reasons.has(index) ? [] : fault;
+    });
+  }
+
   #judge(
     record: SimRecord,
     rejection: Rejection | undefined,

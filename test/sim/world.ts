@@ -8,6 +8,7 @@
 
 import { assertDefined } from '../../src/base/assert.ts';
 import type { ShardId } from '../../src/base/brand.ts';
+import { BulkLoads, type BulkLoadsOptions } from '../../src/bulk/api.ts';
 import type { Catalog } from '../../src/catalog/api.ts';
 import { catalogModel, createCatalog, storedObjects } from '../../src/catalog/api.ts';
 import { type Engine, openEngine, readRows } from '../../src/engine/api.ts';
@@ -35,7 +36,7 @@ import {
 } from '../../src/memory/api.ts';
 import type { ResultRow } from '../../src/query/execute/api.ts';
 import { registerFunctions } from '../../src/query/functions/register-functions.ts';
-import { LastValueCache, ObjectCache } from '../../src/scan/api.ts';
+import { EarlierRows, LastValueCache, ObjectCache, Overlaps } from '../../src/scan/api.ts';
 import { decodeObject } from '../../src/scan/read/decode-object.ts';
 import { addSlabConsumers } from '../../src/server/memory-budget.ts';
 import { guardOwnLog, openMetadata } from '../../src/substrate/metadata/api.ts';
@@ -46,7 +47,7 @@ import { InProcessWorkers } from '../support/components/in-process-workers.ts';
 import { START_MS } from '../support/components/new-catalog.ts';
 import { newTransactions } from '../support/components/new-transactions.ts';
 import { seededRandom } from '../support/seeded-random.ts';
-import { InPlaceSealer } from './in-place-sealer.ts';
+import { INJECTED, InPlaceSealer } from './in-place-sealer.ts';
 import { MortalObjects } from './mortal-objects.ts';
 import { SimLogs } from './sim-logs.ts';
 import { SimMemory, STORE_BYTES_MAX } from './sim-memory.ts';
@@ -132,6 +133,7 @@ export interface World {
   /** Like `work`, but as if the server had been started with other settings. */
   workWith(settings: Partial<TileSettings>): TileWork;
   readonly transactions: Transactions;
+  newBulkLoads(limits: BulkLoadsOptions['limits']): BulkLoads;
   /** Runs the work that is due when the scheduler's timer fires. */
   beat(): void;
   /** The WAL. */
@@ -212,6 +214,11 @@ export async function openWorld(ground: Ground): Promise<World> {
     memory,
     clock,
     timers: { after: () => () => {}, sleep: (ms) => simMemory.sleep(ms) },
+    earlier: new EarlierRows({
+      ...{ catalog, memory, magnetic, objectCache },
+      overlapFinder: new Overlaps({ catalog, memory, magnetic, disk: unsyncedDisk }),
+      onFailed: (error) => faults.push(error),
+    }),
   });
   const sealer = new InPlaceSealer(ground.sealEngine, memory.slabs, simMemory.counters);
   let deadline: CrashPoint | undefined;
@@ -292,6 +299,21 @@ export async function openWorld(ground: Ground): Promise<World> {
         rows: () => assertDefined<never>(undefined, 'a query engine'),
       },
     }),
+    newBulkLoads: (limits) =>
+      new BulkLoads({
+        ...{ ...parts, clock, scheduler, timers, limits },
+        objectRowsMax: settings.objectRowsMax,
+        startSealer: () => sealer,
+        isOwned: () => true,
+        catalogBarrier: async () => {},
+        disk: { isShort: false, isLow: false },
+        files: nodeDisk,
+        logger: {
+          warn({ err }: { err: Error }) {
+            if (!err.message.includes(INJECTED)) faults.push(err);
+          },
+        },
+      }),
     log,
     faults,
     dieAt(point) {

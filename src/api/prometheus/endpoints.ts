@@ -11,8 +11,8 @@
 
 import { BytesCache } from '../../base/bytes/bytes-cache.ts';
 import { REMOTE_WRITE_BODY_BYTES_MAX } from '../../base/limits/requests.ts';
+import { freeBytes } from '../../host/memory/garbage-collection.ts';
 import { seriesCaches } from '../../host/memory/series-cache-limits.ts';
-import { freeChunk } from '../../http/body-buffers.ts';
 import type { HttpPage, RequestHead } from '../../http/buffered-route.ts';
 import { chargeSeries, type Series } from '../../ingest/api.ts';
 import { SAMPLE_RULES } from '../common/metric-series.ts';
@@ -77,7 +77,7 @@ async function write(
     deps,
     (writer) => new RemoteWriteReader({ body: content, writer, report }, known),
   );
-  freeChunk(sent);
+  freeBytes(sent);
   report.stored += extras.markers.length;
   // As in earlier releases, such a sample never fails a request. The rejection log tells of it.
   await extras.store(request, deps, () => {

@@ -89,6 +89,9 @@ const SERVER_ERROR = 500;
 const UNAVAILABLE = 503;
 /** The API allows 128 characters. The bound matters because tokens of any caller are remembered. */
 const CLIENT_TOKEN = /"ClientToken"\s*:\s*"([^"]{1,128})"/;
+const LOAD_STREAM = /"Stream"\s*:\s*"(\w{1,64})"/;
+/** A request names its stream within this many bytes. */
+const STREAM_NAMED_BYTES = 1024;
 /** Maximum number of remembered calls whose clients have disconnected. */
 const DISCONNECTED_MAX = 10_000;
 
@@ -156,8 +159,9 @@ export class Gateway implements RouteHandler {
     const { members, clock, timers } = this.#options;
     if (call.request.url?.startsWith(MEMBER_PATHS)) throw unknownOperation();
     const untilMs = clock.elapsedMs() + WRITE_RESPONSE_MS_MAX;
-    const table = members.hasRoles ? namedTableOf(call.request, call.body) : undefined;
-    const affinity = ICEBERG_TABLE.exec(pathOf(call.request))?.[0];
+    const stream = streamOf(call);
+    const table = members.hasRoles && !stream ? namedTableOf(call.request, call.body) : undefined;
+    const affinity = stream ?? ICEBERG_TABLE.exec(pathOf(call.request))?.[0];
     const route = { workload: workloadOf(call.request), table, affinity };
     const tried = new Set<string>();
     let lastRejection: MemberResponse | undefined;
@@ -256,6 +260,14 @@ export class Gateway implements RouteHandler {
 /** Whether the request is delivered even if its client has disconnected. */
 function outlivesClient({ request, body }: Call): boolean {
   return body.length <= SMALL_WRITE_BYTES_MAX && isLineProtocol(request);
+}
+
+/** All requests of a LoadColumns stream have to reach the member that holds its rows. */
+function streamOf({ request, body }: Call): string | undefined {
+  if (!String(request.headers['x-amz-target']).endsWith('.LoadColumns')) return undefined;
+  return LOAD_STREAM.exec(
+    Buffer.from(body.subarray(0, STREAM_NAMED_BYTES)).toString('latin1'),
+  )?.[1];
 }
 
 function clientTokenOf({ body }: Call): string | undefined {

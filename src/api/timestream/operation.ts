@@ -13,7 +13,7 @@ import type { CatalogBarrier, Peers } from '../../cluster/api.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { ReplyBody } from '../../http/send-reply.ts';
 import type { Ingest } from '../../ingest/api.ts';
-import type { QueryNotifications, QueryScheduler } from '../../jobs/api.ts';
+import type { LoadStreams, QueryNotifications, QueryScheduler } from '../../jobs/api.ts';
 import type { QueryService } from '../../statements/api.ts';
 import type { BucketsOf } from '../../substrate/buckets/api.ts';
 import type { RequestQueue } from './request-turns.ts';
@@ -24,6 +24,7 @@ export interface OperationDeps {
   readonly auditLog: AuditLog;
   readonly catalog: Catalog;
   readonly ingest: Ingest;
+  readonly loadStreams: LoadStreams;
   readonly queries: QueryService;
   readonly tableRestores: TableRestores;
   readonly schedules: QueryScheduler;

@@ -41,6 +41,30 @@ function isSameShort(a: DataView, aAt: number, b: DataView, bAt: number, length:
   return true;
 }
 
+/** No field has this length. One that stands for NULL has -1. */
+const NO_LENGTH = -2;
+
+/** Recognizes a field that has the same bytes as the one before it, as the times of a fleet do. */
+export class RepeatedField {
+  #start = 0;
+  #length = NO_LENGTH;
+
+  /** The earlier field must be in the same array, and unchanged. */
+  repeats(bytes: Uint8Array, start: number, end: number): boolean {
+    const earlier = this.#start;
+    const isAsLong = end - start === this.#length;
+    this.#start = start;
+    this.#length = end - start;
+    let at = end - start - 1;
+    while (isAsLong && at >= 0 && bytes[start + at] === bytes[earlier + at]) at--;
+    return isAsLong && at < 0;
+  }
+
+  forget(): void {
+    this.#length = NO_LENGTH;
+  }
+}
+
 /** Bytes that are kept for comparison. */
 export interface KeptBytes {
   readonly view: DataView;

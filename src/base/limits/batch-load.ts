@@ -60,7 +60,7 @@ export const COLUMN_BATCH_NAME_BYTES_MAX = 1024;
 // --- INSERT ---
 
 /** Bytes of the query's rows that an INSERT holds at a time. A larger row is held alone. */
-export const INSERT_PAGE_BYTES_MAX = 256 * 1024;
+export const INSERT_PAGE_BYTES_MAX = 1024 * 1024;
 /**
  * Time for which an INSERT retries writes that are throttled or fail, before it stops. It starts
  * again whenever seals have freed more of a full memory store. @public

@@ -81,6 +81,8 @@ const FEATURES = {
   'account-moves': { format: 11, refusal: 'accounts can move once these members are upgraded' },
   /** Operations on several tables are committed together. */
   batches: { format: 11 },
+  /** A seal's record adds objects whose rows, with all their hidden columns, were in no WAL. */
+  'bulk-loads': { format: 11 },
   /** A mutation is recorded in parts, and then committed by one small operation. */
   'staged-changes': { format: 12 },
 } as const satisfies Record<string, Requirement>;

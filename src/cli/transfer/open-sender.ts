@@ -3,7 +3,7 @@
  * outcome per row. Amazon Timestream and older servers receive WriteRecords requests.
  */
 import { type TimestreamWriteClient, WriteRecordsCommand } from '@aws-sdk/client-timestream-write';
-import { type BatchOutcome, RowSender } from '../../import/send/api.ts';
+import { type BatchOutcome, RowSender, type SenderOptions } from '../../import/send/api.ts';
 import { replaceBody } from '../replace-body.ts';
 import { RequestSender, type VersionedTable } from './request-sender.ts';
 import { transferBackoff, waitToRetry } from './retry-policy.ts';
@@ -17,11 +17,11 @@ export function openSender(
     readonly load: string | undefined;
   },
   onFallback: () => void,
-): Pick<RowSender, 'send'> {
+): { readonly sender: Pick<RowSender, 'send'>; readonly streams: SenderOptions } {
   const backoff = transferBackoff();
   const requests = new RequestSender(client, to, backoff);
   let hasLoadColumns = true;
-  const rows = new RowSender({
+  const streams: SenderOptions = {
     ...to,
     async post(body) {
       const outcomes = await postRows(client, body);
@@ -29,8 +29,9 @@ export function openSender(
       return outcomes;
     },
     pause: (error) => waitToRetry(backoff, error),
-  });
-  return {
+  };
+  const rows = new RowSender(streams);
+  const sender: Pick<RowSender, 'send'> = {
     async send(batches) {
       if (hasLoadColumns) {
         try {
@@ -44,6 +45,7 @@ export function openSender(
       return await requests.send(batches);
     },
   };
+  return { sender, streams };
 }
 
 async function postRows(

@@ -1,22 +1,33 @@
-/** The entry point of a thread that parses blocks of CSV files for an import. */
+/** The entry point of a thread that surveys and converts blocks of CSV files for an import. */
 import { parentPort } from 'node:worker_threads';
 import { assertDefined } from '../../base/assert.ts';
 import { movable, post } from '../../host/threads/thread-messages.ts';
-import { type Block, type BlockFormat, BlockParser } from '../../import/send/api.ts';
+import {
+  type Block,
+  type BlockFormat,
+  localParsers,
+  type TallyFormat,
+} from '../../import/send/api.ts';
 
-/** The thread responds to each request, in order, with the result of `BlockParser.parse`. */
+/** The thread responds to each request, in order, with the result of the method of BlockParsers. */
 export interface ParseRequest {
-  /** Absent if it is the same as in the previous request. */
-  readonly format: BlockFormat | undefined;
+  /** Absent if it is the same as in the previous request. With a mapping, the block is converted. */
+  readonly format: BlockFormat | TallyFormat | undefined;
   readonly block: Block;
 }
 
 const port = assertDefined(parentPort ?? undefined, 'the port of a parse thread');
-let parser: BlockParser | undefined;
+const parsers = localParsers();
+let current: ParseRequest['format'];
 
-port.on('message', ({ format, block }: ParseRequest) => {
-  if (format !== undefined) parser = new BlockParser(format);
-  const parsed = assertDefined(parser, 'a parser').parse(block);
-  const memory = parsed?.columns.flatMap(({ bytes, ids }) => [movable(bytes), movable(ids)]);
-  post(port, parsed, memory);
+port.on('message', async (request: ParseRequest) => {
+  const format = assertDefined(request.format ?? current, 'a format');
+  current = format;
+  if (!('mapping' in format)) return post(port, await parsers.tally(format, request.block));
+  const parsed = await parsers.parse(format, request.block);
+  post(
+    port,
+    parsed,
+    parsed?.columns.flatMap(({ bytes, ids }) => [movable(bytes), movable(ids)]),
+  );
 });

@@ -1,16 +1,19 @@
 /**
- * Parses the blocks of an import in worker threads. A thread is started only while all others are
+ * Surveys and converts the blocks of an import in worker threads. A thread is started only while all others are
  * busy, so an import that waits for its server uses few of them.
  */
 import { availableParallelism } from 'node:os';
 import { Worker } from 'node:worker_threads';
+import { tuneForBuffers } from '../../host/memory/heap-tuning.ts';
 import { post } from '../../host/threads/thread-messages.ts';
 import {
   type Block,
   type BlockFormat,
   type BlockParsers,
+  type BlockTally,
   localParsers,
   type ParsedBlock,
+  type TallyFormat,
 } from '../../import/send/api.ts';
 import type { ParseRequest } from './parse-thread.ts';
 
@@ -22,24 +25,34 @@ const THREADS_MAX = 8;
 const BLOCKS_PER_THREAD = 2;
 
 export class ParseThreads implements BlockParsers {
-  /** One core is left to the main thread. */
-  readonly #threadsMax = Math.min(THREADS_MAX, availableParallelism() - 1);
+  /** The main thread only reads and sends, which does not need a core of its own. */
+  readonly #threadsMax =
+    availableParallelism() > 1 ? Math.min(THREADS_MAX, availableParallelism()) : 0;
   readonly concurrency = Math.max(1, BLOCKS_PER_THREAD * this.#threadsMax);
   readonly #local = localParsers();
   readonly #threads: ParseThread[] = [];
   #bytes = 0;
 
+  constructor() {
+    tuneForBuffers();
+  }
+
   parse(format: BlockFormat, block: Block): Promise<ParsedBlock | undefined> {
-    this.#bytes += block.bytes.length;
-    const isLocal = this.#bytes <= LOCAL_BYTES || this.#threadsMax === 0;
-    return (isLocal ? this.#local : this.#leastBusy()).parse(format, block);
+    return this.#threadFor(block)?.run(format, block) ?? this.#local.parse(format, block);
+  }
+
+  tally(format: TallyFormat, block: Block): Promise<BlockTally | undefined> {
+    return this.#threadFor(block)?.run(format, block) ?? this.#local.tally(format, block);
   }
 
   async close(): Promise<void> {
     await Promise.all(this.#threads.map((thread) => thread.close()));
   }
 
-  #leastBusy(): ParseThread {
+  /** Returns the least busy thread, or undefined for the main thread. */
+  #threadFor({ bytes }: Block): ParseThread | undefined {
+    this.#bytes += bytes.length;
+    if (this.#bytes <= LOCAL_BYTES || this.#threadsMax === 0) return undefined;
     const threads = this.#threads;
     if (threads.length < this.#threadsMax && threads.every(({ blocks }) => blocks > 0)) {
       threads.push(new ParseThread());
@@ -49,18 +62,18 @@ export class ParseThreads implements BlockParsers {
 }
 
 interface PendingResult {
-  readonly resolve: (parsed: ParsedBlock | undefined) => void;
+  readonly resolve: (result: never) => void;
   readonly reject: (error: Error) => void;
 }
 
 class ParseThread {
   readonly #worker = new Worker(new URL('./parse-thread.js', import.meta.url), { name: 'parse' });
   readonly #pending: PendingResult[] = [];
-  #format: BlockFormat | undefined;
+  #format: ParseRequest['format'];
   #failure: Error | undefined;
 
   constructor() {
-    this.#worker.on('message', (parsed) => this.#pending.shift()?.resolve(parsed));
+    this.#worker.on('message', (result) => this.#pending.shift()?.resolve(result as never));
     this.#worker.on('error', (error: Error) => {
       this.#failure = error;
       for (const { reject } of this.#pending.splice(0)) reject(error);
@@ -72,7 +85,7 @@ class ParseThread {
     return this.#pending.length;
   }
 
-  parse(format: BlockFormat, block: Block): Promise<ParsedBlock | undefined> {
+  run<Result>(format: BlockFormat | TallyFormat, block: Block): Promise<Result> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
     const request: ParseRequest = { format: format === this.#format ? undefined : format, block };
     this.#format = format;

@@ -19,6 +19,7 @@ import type { ExportManifest } from './export-manifest.ts';
 import { mappingFrom, mappingHints, usage } from './import-flags.ts';
 import type { ImportPlan } from './import-state.ts';
 import { localFiles } from './local-files.ts';
+import { ParseThreads } from './parse-threads.ts';
 import { Progress } from './progress.ts';
 import type { TableShape } from './target-table.ts';
 
@@ -104,7 +105,10 @@ export async function planOf(
   );
   const onRead = (read: Parameters<Progress['add']>[0]) => progress.add(read);
   const { timezone: zone } = flags;
-  const survey = await surveyFiles(localFiles, opened, { zone, onRead });
+  const tallies = new ParseThreads();
+  const survey = await surveyFiles(localFiles, opened, { zone, onRead, tallies }).finally(() =>
+    tallies.close(),
+  );
   const { files, profile, rows } = survey;
   progress.end();
   for (const file of files) process.stderr.write(`${describeFile(file)}\n`);

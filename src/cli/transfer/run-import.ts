@@ -6,12 +6,12 @@
 import type { TimestreamWriteClient } from '@aws-sdk/client-timestream-write';
 import { isMarkerTable } from '../../base/rows/metric-names.ts';
 import { quotedName } from '../../base/text/sql-quotes.ts';
+import { randomId } from '../../host/random-id.ts';
 import {
   type DoneRows,
-  importBatches,
   type RejectedRow,
   type StoredFiles,
-  writeBatches,
+  sendImport,
 } from '../../import/send/api.ts';
 import type { TableName } from '../demo/write.ts';
 import { CommandError, EXIT } from '../exit.ts';
@@ -29,6 +29,7 @@ import { durationText, numberText, Progress, rowsText } from './progress.ts';
 import { printErrors, RejectedRows } from './rejected-rows.ts';
 import { finishTable } from './target-table.ts';
 
+const STREAM_NAME_LENGTH = 16;
 const SAVE_EVERY_MS = 1000;
 const ERRORS_PRINTED_MAX = 5;
 const LATE = /time range .* of the memory store/;
@@ -67,13 +68,15 @@ export async function runImport(begun: ImportState, options: RunOptions): Promis
   try {
     const table = options.query && { ...target, query: options.query };
     const source = { files, mapping, table, from, onBytes, parsers };
-    await writeBatches(importBatches(localFiles, source), {
+    const to = { ...target, version: options.version, load: begun.load };
+    const { sender, streams } = openSender(client, to, () => done.forgetLoad());
+    await sendImport(localFiles, source, {
       connections,
       signal,
       onDone: (rows) => done.add(rows),
-      sender: openSender(client, { ...target, version: options.version, load: begun.load }, () =>
-        done.forgetLoad(),
-      ),
+      sender,
+      streams: options.query && streams,
+      name: randomId(STREAM_NAME_LENGTH),
     });
   } catch (error) {
     printUndoHint(done.state, options);

@@ -10,4 +10,12 @@ export {
 } from './column-format.ts';
 export { type BatchColumn, ColumnReader, recordsOf } from './column-reader.ts';
 export { ColumnWriter, EncodedSeries } from './column-writer.ts';
+export { CsvColumns, type ValueField } from './csv-columns.ts';
+export {
+  bitmapOf,
+  type DenseColumn,
+  encodeBatch,
+  encodeColumn,
+  SeriesList,
+} from './encode-vectors.ts';
 export type { ValueColumn } from './value-column.ts';

@@ -64,13 +64,14 @@ export interface FileOrigin {
   readonly IsKnown?: boolean | undefined;
 }
 
-/** Writes ascending positions as ranges, such as `2-40,42-42`. */
-export function positionsText(positions: readonly number[]): string {
+/** Writes the ascending positions of some rows as ranges, such as `2-40,42-42`. */
+export function positionsText(ids: ArrayLike<number>, positionOf = (id: number) => id): string {
   const ranges: string[] = [];
-  for (let first = 0, at = 0; at < positions.length; at++) {
-    if (positions[at + 1] === positions[at]! + 1) continue;
-    ranges.push(`${positions[first]}-${positions[at]}`);
-    first = at + 1;
+  for (let at = 0; at < ids.length; ) {
+    const first = positionOf(ids[at++]!);
+    let last = first;
+    for (; at < ids.length && positionOf(ids[at]!) === last + 1; at++) last++;
+    ranges.push(`${first}-${last}`);
   }
   return ranges.join(',');
 }

@@ -21,6 +21,7 @@ import {
 /** Bytes that are validated between two pauses, which is at most a few milliseconds of work. */
 const BYTES_PER_STEP = 64 * 1024;
 
+const NO_TEXTS = new Int32Array(0);
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 export interface BatchColumn {
@@ -30,7 +31,12 @@ export interface BatchColumn {
   readonly bitmapAt: number;
   readonly valuesAt: number;
   readonly valueBytes: number;
+  /** The number of rows that have a value. */
+  readonly values: number;
+  /** Empty in a reader from ofChecked(). */
   readonly dictionary: readonly string[];
+  /** For each string of the dictionary, the offset of its UTF-8 bytes and the offset after them. */
+  readonly textRanges: Int32Array;
 }
 
 export class ColumnReader {
@@ -45,9 +51,11 @@ export class ColumnReader {
   readonly columns: BatchColumn[] = [];
   #at = 0;
   #pausedAt = 0;
+  readonly #isChecked: boolean;
 
-  private constructor(bytes: Uint8Array) {
+  private constructor(bytes: Uint8Array, isChecked = false) {
     this.bytes = bytes;
+    this.#isChecked = isChecked;
     this.view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   }
 
@@ -56,6 +64,20 @@ export class ColumnReader {
     const reader = new ColumnReader(bytes);
     for (const _ of reader.#read()) await pause?.();
     return reader;
+  }
+
+  /** Locates the contents of a batch that is known to be valid, and decodes no strings. */
+  static ofChecked(bytes: Uint8Array): ColumnReader {
+    const reader = new ColumnReader(bytes, true);
+    Array.from(reader.#read());
+    return reader;
+  }
+
+  /** Returns a reader with its own copy of the bytes. */
+  detached(): ColumnReader {
+    const { version, rows, seriesOffsets, seriesIndexesAt, timesAt, columns } = this;
+    const places = { version, rows, seriesOffsets, seriesIndexesAt, timesAt, columns };
+    return Object.assign(new ColumnReader(new Uint8Array(this.bytes)), places);
   }
 
   hasValue({ bitmapAt }: Pick<BatchColumn, 'bitmapAt'>, row: number): boolean {
@@ -92,15 +114,19 @@ export class ColumnReader {
     }
     this.seriesOffsets.push(this.#at);
     this.seriesIndexesAt = this.#skip(2 * rows);
-    for (let row = 0; row < rows; row++) {
-      if (this.seriesIndex(row) >= series) throw malformed(`row ${row} has an unknown series`);
-    }
+    if (!this.#isChecked) this.#checkSeriesIndexes(series);
     this.timesAt = this.#skip(8 * rows);
     for (let index = 0; index < columns; index++) {
       this.columns.push(yield* this.#column(index));
       if (this.#isPauseDue()) yield;
     }
     if (this.#at < this.bytes.length) throw malformed('there are bytes after the last column');
+  }
+
+  #checkSeriesIndexes(series: number): void {
+    for (let row = 0; row < this.rows; row++) {
+      if (this.seriesIndex(row) >= series) throw malformed(`row ${row} has an unknown series`);
+    }
   }
 
   *#column(index: number): Generator<void, BatchColumn> {
@@ -113,14 +139,20 @@ export class ColumnReader {
     const values = bitmapAt < 0 ? this.rows : this.#countValues(bitmapAt);
     const dictionary: string[] = [];
     const strings = type === 'VARCHAR' ? this.#count('strings in a dictionary', values) : 0;
-    while (dictionary.length < strings) {
-      dictionary.push(this.version === 1 ? this.#string() : this.#longString());
+    const textRanges = strings === 0 ? NO_TEXTS : new Int32Array(2 * strings);
+    for (let code = 0; code < strings; code++) {
+      const bytes = this.version === 1 ? this.#count('bytes', 0xffff) : this.#u32();
+      textRanges[2 * code] = this.#at;
+      if (this.#isChecked) this.#skip(bytes);
+      else dictionary.push(this.#text(bytes));
+      textRanges[2 * code + 1] = this.#at;
       if (this.#isPauseDue()) yield;
     }
     const valueBytes = VALUE_BYTES[type];
     const valuesAt = this.#skip(values * valueBytes);
-    const column = { name, type, bitmapAt, valuesAt, valueBytes, dictionary };
-    if (!this.#hasValidValues(column)) throw malformed(`column ${index} has an invalid ${type}`);
+    const column = { name, type, bitmapAt, valuesAt, valueBytes, values, dictionary, textRanges };
+    if (!this.#isChecked && !this.#hasValidValues(column))
+      throw malformed(`column ${index} has an invalid ${type}`);
     return column;
   }
 
@@ -171,8 +203,8 @@ export class ColumnReader {
     return this.#text(this.#count('bytes in a name', bytesMax));
   }
 
-  #longString(): string {
-    return this.#text(this.view.getUint32(this.#skip(4), true));
+  #u32(): number {
+    return this.view.getUint32(this.#skip(4), true);
   }
 
   #text(bytes: number): string {

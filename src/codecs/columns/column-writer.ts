@@ -52,7 +52,7 @@ export class EncodedSeries {
     const output = new ByteOutput(3 * chars);
     for (const each of strings) output.string(each);
     const { written } = output;
-    if (written.length <= COLUMN_BATCH_SERIES_BYTES_MAX) this.bytes = written;
+    if (written.length <= COLUMN_BATCH_SERIES_BYTES_MAX) this.bytes = written.slice();
   }
 }
 

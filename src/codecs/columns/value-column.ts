@@ -170,8 +170,9 @@ export class ByteOutput {
     this.#at += bytes.length;
   }
 
-  sized(bytes: Uint8Array): void {
+  sized(bytes: Uint8Array, lengthBytes: 2 | 4 = 2): void {
     this.u16(bytes.length);
+    if (lengthBytes === 4) this.u16(bytes.length >>> 16);
     this.raw(bytes);
   }
 

@@ -119,6 +119,11 @@ export class CsvReader {
     return this.#bytesBefore + this.#at;
   }
 
+  /** Whether all bytes so far belong to rows that have been returned. */
+  get isDrained(): boolean {
+    return this.#at === this.#until && !this.#isSkipping;
+  }
+
   /** Appends the next chunk. It is copied, so the caller may reuse it. */
   add(chunk: Uint8Array): void {
     // One more byte is needed for the line break that ends the last line.

@@ -39,3 +39,13 @@ export function collectGarbageWhenIdle(bytes: number): () => void {
   const timer = setTimeout(() => collectGarbageAfter(bytes), IDLE_MS).unref();
   return () => void timer.refresh();
 }
+
+/**
+ * Frees the memory of bytes that nothing reads any more. Otherwise many large buffers with a short
+ * life would trigger repeated full garbage collections.
+ */
+export function freeBytes({ buffer, byteLength }: Uint8Array): void {
+  // Node.js before 21 lacks transfer(), so the collector frees it. Small buffers share memory.
+  const { transfer } = buffer as { readonly transfer?: (bytes: number) => ArrayBuffer };
+  if (buffer.byteLength === byteLength) transfer?.call(buffer, 0);
+}

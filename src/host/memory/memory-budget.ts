@@ -37,6 +37,7 @@ const CONSUMERS = [
   'series_cache',
   'open_results',
   'request_bodies',
+  'bulk_loads',
   'query_engine',
   'sealing_engine',
   'main_heap',

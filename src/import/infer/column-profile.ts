@@ -12,6 +12,7 @@ import { Intervals } from '../time/time-interval.ts';
 import { CLOCK, MAYBE_TIME } from '../time/time-patterns.ts';
 import { readPlainTime, readWallClockTime, type WallClockTime } from '../time/time-text.ts';
 import { ZoneCells } from '../time/zone-cells.ts';
+import type { ColumnTally, TallyRules } from './cell-tally.ts';
 import { DistinctCount } from './distinct-count.ts';
 import { mayLackDigits, readNumber, shortDecimal, shortInteger, toInteger } from './number-text.ts';
 import { type Quantity, splitQuantity } from './quantity-text.ts';
@@ -191,6 +192,36 @@ export class ColumnProfile {
     if (!this.#hasOnlyRange || !this.#addFraction(isText ? shortDecimal(value) : value))
       this.#addText(cellOf(value)!, line);
     else if (isText && value.length > this.longest) this.longest = value.length;
+  }
+
+  /** Which cells a CellTally may count for this column from now on. */
+  get tallyRules(): TallyRules {
+    const hasManyTexts = this.texts.size === TEXTS_MAX && this.zones.names === undefined;
+    const hasOthers = this.times + this.booleans + this.doubtful + this.units.size > 0;
+    const isText = hasManyTexts && !hasOthers && 2 * this.numbers['.'] < this.filled;
+    return { countsNumbers: this.digits.forms.length === 0, countsWords: isText };
+  }
+
+  /** Adds the cells of later rows, whose lines count from `linesBefore`. */
+  addTally(tally: ColumnTally, linesBefore: number): void {
+    const { integers, decimals, ambiguous, times, words } = tally;
+    for (const { text, line, count } of tally.others)
+      for (let added = 0; added < count; added++) this.add(text, linesBefore + line);
+    this.filled += integers + decimals + ambiguous + times + words;
+    this.numbers['.'] += integers + decimals + ambiguous;
+    this.numbers[','] += integers + ambiguous;
+    this.integers['.'] += integers;
+    this.integers[','] += integers + ambiguous;
+    this.times += times;
+    this.steps += tally.steps;
+    this.isWhole &&= !tally.hasFraction;
+    this.smallest = Math.min(this.smallest, tally.smallest);
+    this.largest = Math.max(this.largest, tally.largest);
+    this.largestPlain = Math.max(this.largestPlain, tally.largestPlain);
+    this.longest = Math.max(this.longest, tally.longest);
+    if (tally.lastInteger >= 0) this.#last = tally.lastInteger;
+    this.clockNumbers.addAll(tally.clock);
+    for (const hash of tally.hashes) this.#distinct.addHash(hash);
   }
 
   /** Counts a number that can change only the range. Returns false for any other. */

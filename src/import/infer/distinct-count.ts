@@ -18,10 +18,15 @@ export class DistinctCount {
     // Fast path: a file that is sorted by this column has runs of equal values.
     if (text === this.#last) return;
     this.#last = text;
-    const hash = hashOf(text);
-    if ((hash & this.#mask) !== 0) return;
+    this.addHash(hashOf(text));
+  }
+
+  /** Returns whether the hash is new, and is of those that the count is based on. */
+  addHash(hash: number): boolean {
+    if ((hash & this.#mask) !== 0 || this.#kept.has(hash)) return false;
     this.#kept.add(hash);
     while (this.#kept.size > KEPT_MAX) this.#keepFewer();
+    return true;
   }
 
   get count(): number {
@@ -40,6 +45,18 @@ function hashOf(text: string): number {
   for (let at = 0; at < text.length; at++) {
     hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193);
   }
-  hash = Math.imul(hash ^ (hash >>> 15), 0x2c1b3c6d);
-  return (hash ^ (hash >>> 13)) >>> 0;
+  return mixed(hash);
+}
+
+/** ASCII has the same hash as its string. */
+export function hashOfBytes(bytes: Uint8Array, start: number, end: number): number {
+  let hash = 0x811c9dc5;
+  for (let at = start; at < end; at++) hash = Math.imul(hash ^ bytes[at]!, 0x01000193);
+  return mixed(hash);
+}
+
+/** The result has 30 bits, so that the runtime needs no object for it. */
+function mixed(hash: number): number {
+  const spread = Math.imul(hash ^ (hash >>> 15), 0x2c1b3c6d);
+  return (spread ^ (spread >>> 13)) & 0x3fffffff;
 }

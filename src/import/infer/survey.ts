@@ -5,8 +5,10 @@ import { encodingOf } from '../detect/open-source.ts';
 import { locationOf, type SourceFile, withLaterColumns } from '../detect/source-file.ts';
 import { FileError, type FileStore } from '../read/file-store.ts';
 import { LinePoints } from '../read/line-points.ts';
-import { allOf, readRows, tablesIn, textOf } from '../read/read-file.ts';
+import { allOf, readRows, type Skim, tablesIn, textOf } from '../read/read-file.ts';
 import type { DeclaredColumn, FileFacts, IgnoredInput, SourceRow } from '../read/rows.ts';
+import type { BlockTallies } from './block-tallier.ts';
+import { skimming } from './skimming.ts';
 import { TableProfile } from './table-profile.ts';
 
 export interface Survey {
@@ -24,16 +26,21 @@ export interface Survey {
 export interface SurveyOptions {
   /** A candidate time zone, in addition to those named in the files. */
   readonly zone?: string | undefined;
+  /** Without it, every row of a CSV file is read by itself. */
+  readonly tallies?: BlockTallies;
+  /** The rows that are read one at a time before the others are skimmed. */
+  readonly sampleRows?: number;
   readonly onRead?: (read: { readonly bytes?: number; readonly rows?: number }) => void;
 }
 
 const FIRST_ROWS = 5;
+const SAMPLE_ROWS = 20_000;
 
 /** Also detects encodings that could not be determined from the start of a file. */
 export async function surveyFiles(
   store: FileStore,
   files: readonly SourceFile[],
-  { zone, onRead }: SurveyOptions = {},
+  { zone, onRead, tallies, sampleRows = SAMPLE_ROWS }: SurveyOptions = {},
 ): Promise<Survey> {
   const profile = new TableProfile(
     [zone, ...files.map(({ layout }) => layout?.zone)].flatMap((name) => name ?? []),
@@ -63,7 +70,9 @@ export async function surveyFiles(
       const columns = profile.columns
         .map(({ name }) => name)
         .filter((name) => !Object.hasOwn(file.fixed ?? {}, name));
-      const facts = await profileRows(store, file, { ...options, columns, add });
+      const skim = (onSkimmed: (rows: number) => void) =>
+        skimming(file, { profile, tallies, sampleRows, rows: () => count, onSkimmed });
+      const facts = await profileRows(store, file, { ...options, columns, add, skim });
       for (const [name, column] of await declarationsOf(store, file, facts))
         profile.declare(name, column);
       read = withLaterColumns(file, facts);
@@ -126,12 +135,17 @@ async function profileRows(
     /** The columns of the previous files. */
     readonly columns: readonly string[];
     readonly add: (columns: readonly string[], rows: readonly SourceRow[]) => void;
+    readonly skim: (onSkimmed: (rows: number) => void) => Skim;
   },
 ): Promise<FileFacts> {
   const { seen, add, ...reading } = options;
-  const { columns, rows, facts } = await readRows(store, file, reading);
   let faults = 0;
   let count = 0;
+  const skim = options.skim((skimmed) => {
+    count += skimmed;
+    seen(skimmed);
+  });
+  const { columns, rows, facts } = await readRows(store, file, { ...reading, skim });
   let firstFault: string | undefined;
   for await (const some of rows) {
     add(columns, some);

@@ -75,6 +75,11 @@ export class TableProfile {
     this.kept.push({ line, cells: row.cells, columns });
   }
 
+  /** The profiles of the current file's columns, unless further rows may be needed as a sample. */
+  get tallied(): readonly ColumnProfile[] | undefined {
+    return this.#zones.length === 0 && this.#rows >= FIRST_ROWS ? this.#own : undefined;
+  }
+
   #open(columns: readonly string[]): void {
     if (columns !== this.#names) this.#own = [];
     this.#names = columns;

@@ -57,6 +57,20 @@ export class CsvRows implements RowReader {
     return this.columns.slice(this.#layout.columns.length);
   }
 
+  /** Whether further lines with a time and the width of the first header would simply be rows. */
+  get expectsPlainRows(): boolean {
+    const { headerLine, firstLine = 0 } = this.#layout;
+    const isBelowTop = this.#reader.lastLine >= Math.max(headerLine, firstLine);
+    return isBelowTop && this.#reader.isDrained && this.#sections.expectsPlainRows;
+  }
+
+  /** Passes over such lines without reading them. Returns the number of lines before them. */
+  skipLines(count: number): number {
+    this.#reader.lastLine += count;
+    this.#sections.skipTo(this.#reader.lastLine);
+    return this.#reader.lastLine - count;
+  }
+
   add(chunk: Uint8Array): void {
     this.#reader.add(this.#plain(chunk));
   }

@@ -96,6 +96,20 @@ export class CsvSections {
     this.#ignored.add(decoration(cells) ?? (line < headerLine ? ABOVE : below), line, cells);
   }
 
+  /** Whether plainRow() applies, and leaves the cells of a row as they are. */
+  get expectsPlainRows(): boolean {
+    const { header, unnamed } = this.#columns;
+    const { columns } = this.#layout;
+    const isFirstHeader =
+      header.length === columns.length && header.every((name, at) => name === columns[at]);
+    return isFirstHeader && unnamed.length + this.#held.length === 0 && this.#other === undefined;
+  }
+
+  /** Takes the line of a row that another reader has dealt with. */
+  skipTo(line: number): void {
+    this.#lastLine = line;
+  }
+
   /** The fast path: returns the row if the line is plainly data, and nothing is pending. */
   plainRow(line: number, cells: Cells): SourceRow | undefined {
     const first = cells[this.#timeAt ?? 0]?.charCodeAt(0) ?? 0;

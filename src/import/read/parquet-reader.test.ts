@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { withEngine } from '../../cli/transfer/local-engine.ts';
 import { readRows } from '../../engine/api.ts';
+import { type ColumnGroup, rowsOfGroups } from './column-groups.ts';
 import { openParquet } from './parquet-reader.ts';
 import type { SourceRow } from './rows.ts';
 
@@ -53,12 +54,16 @@ async function all(rows: AsyncIterable<readonly SourceRow[]>): Promise<readonly 
   return found;
 }
 
+function rowsIn(groups: readonly ColumnGroup[]) {
+  return all(rowsOfGroups(groups));
+}
+
 test.each(['UNCOMPRESSED', 'SNAPPY', 'GZIP', 'ZSTD', 'BROTLI', 'LZ4_RAW'])(
   'values are formatted as DuckDB formats them: %s',
   async (compression) => {
     const path = await write(`${compression}.parquet`, VALUES, `COMPRESSION ${compression}`);
-    const { rows: read } = await openParquet(await fileAt(path));
-    const rows = await all(read);
+    const { groups: read } = await openParquet(await fileAt(path));
+    const rows = await rowsIn(read);
     const found = rows.map(({ cells }) => cells);
     const sql = `SELECT COLUMNS(*)::VARCHAR FROM read_parquet('${path}')`;
     expect(found).toEqual(await withEngine(directory, (engine) => readRows(engine, sql)));
@@ -81,13 +86,13 @@ test('the schema is reported as declarations', async () => {
 test('UTC timestamps are marked as UTC, regardless of the zone of other times', async () => {
   const sql = `SELECT TIMESTAMPTZ '2026-12-18 09:00:00+01' AS t`;
   const path = await write('utc', sql, 'COMPRESSION SNAPPY');
-  const rows = await all((await openParquet(await fileAt(path))).rows);
+  const rows = await rowsIn((await openParquet(await fileAt(path))).groups);
   expect(rows[0]?.cells).toEqual(['2026-12-18 08:00:00Z']);
 });
 
 test('rows are numbered across row groups', async () => {
   const path = await write('groups', 'SELECT i FROM range(25000) t(i)', 'ROW_GROUP_SIZE 12000');
-  const rows = await all((await openParquet(await fileAt(path))).rows);
+  const rows = await rowsIn((await openParquet(await fileAt(path))).groups);
   expect(rows).toHaveLength(25_000);
   expect(rows.every(({ line, cells }) => cells[0] === String(line - 1))).toBe(true);
 });
@@ -96,7 +101,7 @@ test.each(['V1', 'V2'])('doubles are read in every encoding of %s', async (versi
   const sql = `SELECT i / 8, i % 300 / 8, 2.5::DOUBLE, nullif(i % 300, 7) / 8, nullif(i, 4500) / 8
     FROM range(5000) t(i)`;
   const path = await write(version, sql, `ROW_GROUP_SIZE 4096, PARQUET_VERSION ${version}`);
-  const rows = await all((await openParquet(await fileAt(path))).rows);
+  const rows = await rowsIn((await openParquet(await fileAt(path))).groups);
   const expected = await withEngine(directory, (engine) => readRows(engine, sql));
   expect(rows.map(({ values }) => values)).toEqual(expected);
 });
@@ -111,8 +116,8 @@ test('a column with bytes that are not UTF-8 is hexadecimal as a whole', async (
   const sql = `SELECT unhex(if(i = 14999, 'ff01', '61')) AS payload, unhex('c3b6') AS text
     FROM range(15000) t(i)`;
   const path = await write('binary', sql, 'ROW_GROUP_SIZE 12000');
-  const { rows: read, declared } = await openParquet(await fileAt(path));
-  const rows = await all(read);
+  const { groups: read, declared } = await openParquet(await fileAt(path));
+  const rows = await rowsIn(read);
   expect([rows[0]?.cells, rows.at(-1)?.cells]).toEqual([
     ['61', 'ö'],
     ['ff01', 'ö'],
@@ -128,7 +133,7 @@ const WITH_CHECKSUM =
 
 test('a page that does not match its checksum is refused', async () => {
   const bytes = Buffer.from(WITH_CHECKSUM, 'base64');
-  const read = async () => await all((await openParquet(new File([bytes], 'a.parquet'))).rows);
+  const read = async () => await rowsIn((await openParquet(new File([bytes], 'a.parquet'))).groups);
   expect((await read()).map(({ values }) => values)).toEqual([[21.5], [22.5]]);
   bytes[bytes.indexOf(new Uint8Array(Float64Array.of(21.5).buffer)) + 7]! ^= 1;
   await expect(read()).rejects.toThrow('column v: a page is damaged, as its checksum shows');

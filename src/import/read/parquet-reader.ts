@@ -6,36 +6,33 @@
  */
 
 import { type DecodedArray, parquetSchema, type RowGroup, type SchemaTree } from 'hyparquet';
-import { ROW_BATCH_CELLS } from '../../base/limits/formats.ts';
 import type { StoredType } from '../../base/types.ts';
 import {
   binaryColumns,
   decimalScale,
   decimalText,
+  type FlatVector,
   readFooter,
   readRowGroup,
   reasonOf,
 } from '../../codecs/parquet/untrusted/api.ts';
 import { timeText } from '../time/nanos-text.ts';
-import {
-  type DeclaredColumn,
-  type RowValues,
-  type SourceRow,
-  type StoredFile,
-  TypedRow,
-} from './rows.ts';
+import type { ColumnGroup, SourceVector } from './column-groups.ts';
+import { FileError } from './file-store.ts';
+import type { DeclaredColumn, RowValues, StoredFile } from './rows.ts';
 
 type TextOf = (value: unknown) => string | number;
 
-/** So few rows stay in the processor's cache, and are garbage before they are collected. */
-const ROWS_AT_ONCE = 500;
+const TEXTS_KEPT_MAX = 4096;
+const utf8 = new TextDecoder('utf-8', { ignoreBOM: true });
 
 export interface ParquetRows {
   readonly columns: readonly string[];
   readonly declared: ReadonlyMap<string, DeclaredColumn>;
   /** The number of rows. */
   readonly count: number;
-  readonly rows: AsyncIterable<readonly SourceRow[]>;
+  /** They reject with a user-facing message if the file is corrupt. */
+  readonly groups: readonly ColumnGroup[];
 }
 
 /** Throws an Error with a user-facing message if the file is corrupt. */
@@ -62,54 +59,101 @@ export async function openParquet(file: StoredFile): Promise<ParquetRows> {
       columns,
       declared,
       count: Number(metadata.num_rows),
-      rows: rowsOf(file, schema, filled, binary),
+      groups: groupsOf(file, schema, filled, binary),
     };
   } catch (error) {
     throw unreadable(file, error);
   }
 }
 
-async function* rowsOf(
+function groupsOf(
   file: StoredFile,
   schema: SchemaTree,
   groups: readonly RowGroup[],
   binary: ReadonlySet<string>,
-): AsyncGenerator<readonly SourceRow[]> {
-  const texts = schema.children.map(textOf);
-  const batchRows = Math.min(ROWS_AT_ONCE, Math.ceil(ROW_BATCH_CELLS / texts.length));
-  const nulls = texts.map(() => null);
-  let line = 0;
-  try {
-    for (const group of groups) {
-      const count = Number(group.num_rows);
-      const columns = await readRowGroup(file, schema, group, binary);
-      for (let from = 0; from < count; from += batchRows) {
-        const rows: RowValues[number][][] = [];
-        while (rows.length < Math.min(batchRows, count - from)) rows.push(nulls.slice());
-        for (const [column, values] of columns.entries())
-          fillColumn(rows, column, { values, from }, texts[column]!);
-        yield rows.map((values) => new TypedRow(++line, values));
-      }
-    }
-  } catch (error) {
-    throw unreadable(file, error);
-  }
+): readonly ColumnGroup[] {
+  let end = 0;
+  return groups.map((group) => {
+    const rows = Number(group.num_rows);
+    end += rows;
+    const read = async () => {
+      const refuse = (error: unknown): never => {
+        throw unreadable(file, error);
+      };
+      const columns = await readRowGroup(file, schema, group, binary).catch(refuse);
+      return columns.map((values, at) => sourceVector(values, schema.children[at]!, refuse));
+    };
+    return { rows, before: end - rows, read };
+  });
 }
 
-function fillColumn(
-  rows: readonly RowValues[number][][],
-  column: number,
-  { values, from }: { readonly values: DecodedArray; readonly from: number },
-  text: TextOf,
-): void {
-  for (let row = 0; row < rows.length; row++) {
-    const value = values[from + row] ?? null;
-    if (value !== null) rows[row]![column] = text === doubleOf ? doubleOf(value) : text(value);
+function sourceVector(
+  values: DecodedArray | FlatVector,
+  column: SchemaTree,
+  refuse: (error: unknown) => never,
+): SourceVector {
+  const { logical_type: logical } = column.element;
+  const isInstant = logical?.type === 'TIMESTAMP' && logical.isAdjustedToUTC;
+  const text = textOf(column);
+  const valueAt = 'cells' in values ? readerOf(values) : (row: number) => values[row] ?? null;
+  let [last, lastCell]: [unknown, RowValues[number]] = [null, null];
+  const cellAt = (row: number): RowValues[number] => {
+    const value = valueAt(row);
+    try {
+      // Consecutive rows often share their time, which takes long to format.
+      if (!Object.is(value, last)) lastCell = value === null ? null : text(value);
+    } catch (error) {
+      refuse(error);
+    }
+    last = value;
+    return lastCell;
+  };
+  return { vector: 'cells' in values ? values : vectorOf(values, column), isInstant, cellAt };
+}
+
+function readerOf({ kind, hasValue, cells, bytes }: FlatVector): (row: number) => unknown {
+  const numbers =
+    kind === 'double' ? new Float64Array(cells.buffer) : new BigInt64Array(cells.buffer);
+  // Rows with the same entry of a dictionary have the same start.
+  const texts = new Map<number, string>();
+  return (row) => {
+    if (hasValue?.[row] === 0) return null;
+    if (kind !== 'text') return numbers[row];
+    const start = cells[2 * row]!;
+    const text = texts.get(start) ?? utf8.decode(bytes.subarray(start, cells[2 * row + 1]));
+    if (texts.size < TEXTS_KEPT_MAX) texts.set(start, text);
+    return text;
+  };
+}
+
+/** Copies integers and timestamps that had a rare encoding into a vector, if they all fit. */
+function vectorOf(values: DecodedArray, column: SchemaTree): FlatVector | undefined {
+  const type = typeOf(column);
+  if (column.element.type !== 'INT64' && column.element.type !== 'INT96') return undefined;
+  if (type !== 'timestamp' && (type !== 'bigint' || decimalScale(column.element) !== undefined))
+    return undefined;
+  const [numbers, hasValue] = [new BigInt64Array(values.length), new Uint8Array(values.length)];
+  for (let row = 0; row < values.length; row++) {
+    const value: unknown = values[row] ?? null;
+    if (value === null) continue;
+    if (typeof value !== 'bigint' || BigInt.asIntN(64, value) !== value) return undefined;
+    numbers[row] = value;
+    hasValue[row] = 1;
   }
+  const [kind, cells] = [
+    type === 'bigint' ? 'integer' : type,
+    new Int32Array(numbers.buffer),
+  ] as const;
+  return {
+    kind,
+    cells,
+    hasValue: hasValue.includes(0) ? hasValue : undefined,
+    bytes: new Uint8Array(0),
+  };
 }
 
 function unreadable({ name }: StoredFile, cause: unknown): Error {
-  return new Error(`${name} cannot be read: ${reasonOf(cause)}.`, { cause });
+  return new FileError(`${name} cannot be read: ${reasonOf(cause)}.`, { cause });
 }
 
 /** Nested values and times of day have no counterpart in a table, and become strings. */

@@ -9,6 +9,7 @@ import { UnpivotedRows } from '../detect/csv-wide.ts';
 import { locationOf, type SourceFile } from '../detect/source-file.ts';
 import { unpackFile } from './archives/packed-file.ts';
 import { withinUnpackedSize } from './archives/unpacked-size.ts';
+import { type ColumnGroup, rowsOfGroups } from './column-groups.ts';
 import { withSpellings } from './column-spellings.ts';
 import { CsvRows } from './csv-rows.ts';
 import { FileError, type FileStore, storedBytes } from './file-store.ts';
@@ -109,6 +110,14 @@ interface ReadOptions {
   readonly columns?: readonly string[];
   readonly decoding: TextDecoding;
   readonly onBytes?: OnBytes | undefined;
+  /** Takes some of the input away from the reader, and deals with it by itself. */
+  readonly skim?: Skim | undefined;
+}
+
+export interface Skim {
+  /** The reader has returned all rows of a chunk before the next one is requested. */
+  chunks(reader: CsvRows, chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array>;
+  groups(groups: Iterable<ColumnGroup>): AsyncIterable<ColumnGroup>;
 }
 
 /** Reads the rows of a file in any format except line protocol. */
@@ -137,37 +146,42 @@ async function ownRows(
   file: SourceFile,
   options: ReadOptions,
 ): Promise<ReadRows> {
-  if (file.kind === 'parquet') return await parquetRows(store, file, options.onBytes);
+  if (file.kind === 'parquet') return await parquetRows(store, file, options);
   const { layout } = file;
   const reader: RowReader =
     layout === undefined ? new JsonRows(options.columns) : csvRowsOf(layout);
-  const rows = chunkRows(reader, textOf(store, file, options), locationOf(file));
+  const text = textOf(store, file, options);
+  const chunks = reader instanceof CsvRows ? (options.skim?.chunks(reader, text) ?? text) : text;
+  const rows = chunkRows(reader, chunks, locationOf(file));
   return { columns: reader.columns, rows, facts: reader };
 }
 
 async function parquetRows(
   store: FileStore,
+  file: SourceFile,
+  { onBytes, skim }: ReadOptions,
+): Promise<ReadRows> {
+  const { columns, declared, groups } = await readGroups(store, file, onBytes);
+  return { columns, rows: rowsOfGroups(skim?.groups(groups) ?? groups), facts: { declared } };
+}
+
+/** Opens a Parquet file. The bytes of a group count as read when the next one is requested. */
+export async function readGroups(
+  store: FileStore,
   { path, inner, bytes }: SourceFile,
   onBytes?: OnBytes,
-): Promise<ReadRows> {
+) {
   const { openParquet } = await import('./parquet-reader.ts');
   const file =
     inner === undefined ? await store.open(path) : await inMemory(store, { path, inner });
-  const refuse = (error: unknown): never => {
-    throw new FileError((error as Error).message);
-  };
-  const { columns, declared, rows, count } = await openParquet(file).catch(refuse);
-  const read = async function* (): ReturnType<typeof chunkRows> {
-    try {
-      for await (const some of rows) {
-        onBytes?.((bytes * some.length) / count);
-        yield some;
-      }
-    } catch (error) {
-      refuse(error);
+  const { groups: all, count, ...schema } = await openParquet(file);
+  const groups = function* () {
+    for (const group of all) {
+      yield group;
+      onBytes?.((bytes * group.rows) / count);
     }
   };
-  return { columns, rows: read(), facts: { declared } };
+  return { ...schema, groups: groups() };
 }
 
 /** Buffers a packed Parquet file in memory, because reading the footer needs random access. */

@@ -7,7 +7,7 @@ import type { Mapping } from '../infer/mapping.ts';
 import type { FileStore } from '../read/file-store.ts';
 import type { ImportPosition } from './batch.ts';
 import { type BatchSource, importBatches } from './batches.ts';
-import { type BlockParsers, localParsers } from './block-batches.ts';
+import { type BlockParsers, localParsers } from './block-parsers.ts';
 
 const COLUMNS = ['time', 'site', 'x', 'n', 'note'];
 const MAPPING: Mapping = {
@@ -20,7 +20,7 @@ const MAPPING: Mapping = {
     note: { column: 'note', type: 'varchar' },
   },
 };
-const SEQUENTIAL: BlockParsers = { concurrency: 1, parse: async () => undefined };
+const SEQUENTIAL: BlockParsers = { ...localParsers(), parse: async () => undefined };
 
 /** Parses several blocks ahead, and notes which ones were accepted. */
 function blockParsers() {
@@ -31,7 +31,7 @@ function blockParsers() {
     accepted.push(parsed !== undefined);
     return parsed;
   };
-  return { concurrency: 3, parse, accepted };
+  return { ...local, concurrency: 3, parse, accepted };
 }
 
 async function read(lines: readonly string[], options: Partial<BatchSource>) {

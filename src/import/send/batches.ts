@@ -2,25 +2,18 @@
  * Reads an import's files from a given position, as batches that are sent and acknowledged as a
  * unit.
  */
-import {
-  type ColumnBatch,
-  ColumnWriter,
-  type FileOrigin,
-  positionsText,
-} from '../../codecs/columns/api.ts';
+import { ColumnWriter, type FileOrigin, positionsText } from '../../codecs/columns/api.ts';
 import { locationOf, type SourceFile } from '../detect/source-file.ts';
 import type { Mapping } from '../infer/mapping.ts';
 import type { FileStore } from '../read/file-store.ts';
-import type { Batch, ImportPosition, RejectedRow } from './batch.ts';
-import {
-  type BlockParsers,
-  blockBatches,
-  blockFormat,
-  type FileReading,
-  localParsers,
-} from './block-batches.ts';
+import type { Batch, ImportPosition } from './batch.ts';
+import { blockBatches, blockFormat, type FileReading } from './block-batches.ts';
+import { type BlockParsers, localParsers } from './block-parsers.ts';
 import { originsOf, type StoredFiles } from './file-origins.ts';
 import { mappedRows, pointsOf, RowSource } from './found-rows.ts';
+import { OpenBatch } from './open-batch.ts';
+import { SeriesCaches } from './series-cache.ts';
+import { vectorBatches } from './vector-batches.ts';
 
 export interface BatchSource {
   readonly files: readonly SourceFile[];
@@ -30,26 +23,30 @@ export interface BatchSource {
   readonly table?: StoredFiles | undefined;
   readonly from?: ImportPosition;
   readonly onBytes?: (bytes: number) => void;
+  /** Sees each batch before it is sent, and possibly more than once. */
+  readonly onBatch?: (batch: Batch) => void;
   /** By default, blocks of CSV are parsed in the calling thread. */
   readonly parsers?: BlockParsers;
 }
 
-/** Enough rows to amortise the per-request overhead. */
-const ROWS_MAX = 2500;
 const BEGIN: ImportPosition = { file: 0, rows: 0 };
 
 export async function* importBatches(
   store: FileStore,
-  { files, mapping, table, from = BEGIN, onBytes, parsers = localParsers() }: BatchSource,
+  { files, mapping, table, from = BEGIN, onBytes, onBatch, parsers = localParsers() }: BatchSource,
 ): AsyncGenerator<Batch> {
+  const shared = { store, mapping, parsers, seriesCaches: new SeriesCaches() };
   const readingOf = (index: number): FileReading => {
-    return { store, file: files[index]!, index, mapping, done: 0, onBytes: undefined, parsers };
+    return { ...shared, file: files[index]!, index, done: 0, onBytes: undefined };
   };
   const origins = await originsOf({ files, mapping }, table, (at) => firstBatch(readingOf(at)));
   for (let index = from.file; index < files.length; index++) {
     const reading = { ...readingOf(index), done: index === from.file ? from.rows : 0, onBytes };
     const batches = reading.file.kind === 'lines' ? pointBatches(reading) : tableBatches(reading);
-    for await (const batch of batches) yield withOrigin(batch, origins[index]!);
+    for await (const batch of batches) {
+      onBatch?.(batch);
+      yield withOrigin(batch, origins[index]!);
+    }
   }
 }
 
@@ -62,16 +59,16 @@ async function firstBatch(reading: FileReading): Promise<Batch> {
 
 function withOrigin(batch: Batch, origin: FileOrigin): Batch {
   const columns = batch.columns.map((each) => {
-    const Positions = positionsText([...each.ids].map(batch.positionOf));
+    const Positions = positionsText(each.ids, batch.positionOf);
     return { ...each, origin: { ...origin, Positions } };
   });
   return { ...batch, columns };
 }
 
-/** Reads blocks for as long as that is possible, and any remaining rows one by one. */
+/** Reads columns or blocks for as long as that is possible, and any remaining rows one by one. */
 async function* tableBatches(reading: FileReading): AsyncGenerator<Batch> {
   const format = blockFormat(reading.file, reading.mapping);
-  if (format === undefined) return yield* rowBatches(reading);
+  if (format === undefined && reading.file.kind !== 'parquet') return yield* rowBatches(reading);
   // The sequential reader starts over, but progress must count each byte once.
   let reported = 0;
   let read = 0;
@@ -80,7 +77,8 @@ async function* tableBatches(reading: FileReading): AsyncGenerator<Batch> {
     if (read > reported) reading.onBytes?.(read - reported);
     reported = Math.max(reported, read);
   };
-  const done = yield* blockBatches({ ...reading, onBytes }, format);
+  const own = { ...reading, onBytes };
+  const done = yield* format ? blockBatches(own, format) : vectorBatches(own);
   read = 0;
   if (done === undefined) yield new OpenBatch().close([], { file: reading.index + 1, rows: 0 });
   else yield* rowBatches({ ...reading, done, onBytes });
@@ -141,46 +139,4 @@ async function* pointBatches(reading: FileReading): AsyncGenerator<Batch> {
     }
   }
   yield close({ file: index + 1, rows: 0 });
-}
-
-/** Tracks the rows of the batch that is being filled. */
-class OpenBatch {
-  #sources: RowSource[] = [];
-  #positions: number[] = [];
-  #rejected: RejectedRow[] = [];
-  #empty = 0;
-
-  get nextId(): number {
-    return this.#sources.length;
-  }
-
-  get isFull(): boolean {
-    return this.#sources.length + this.#rejected.length >= ROWS_MAX;
-  }
-
-  /** `result` is undefined for an encoded row, null for an empty one, or an error message. */
-  add(source: RowSource, result: string | null | undefined, position: number): void {
-    this.#positions[this.nextId] = position;
-    if (result === undefined) this.#sources.push(source);
-    else if (result === null) this.#empty++;
-    else this.#rejected.push({ source, reason: result });
-  }
-
-  close(columns: readonly ColumnBatch[], position: ImportPosition): Batch {
-    const [sources, positions] = [this.#sources, this.#positions];
-    const batch = {
-      columns,
-      records: sources.length,
-      sourceOf: (id: number) => sources[id]!,
-      positionOf: (id: number) => positions[id]!,
-      faults: this.#rejected,
-      empty: this.#empty,
-      place: position,
-    };
-    this.#sources = [];
-    this.#positions = [];
-    this.#rejected = [];
-    this.#empty = 0;
-    return batch;
-  }
 }

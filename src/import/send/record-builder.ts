@@ -137,6 +137,11 @@ export class RecordBuilder {
     this.measures = fields.filter(({ name }) => !name.startsWith(SINGLE_MEASURE));
   }
 
+  /** Whether times without a zone are in UTC. */
+  get isInUtc(): boolean {
+    return this.#style.zone.name === UTC.name;
+  }
+
   /** The indexes of the columns that determine a row's series. */
   get seriesColumns(): readonly number[] {
     const name = typeof this.#measureName === 'string' ? [] : [this.#measureName];

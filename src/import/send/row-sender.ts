@@ -22,6 +22,9 @@ export interface Rejection {
 export interface BatchOutcome {
   readonly Repeated?: number;
   readonly Rejected?: readonly { readonly Row: number; readonly Reason: string }[];
+  /** These two are the progress of a stream. */
+  readonly Done?: number;
+  readonly IsBusy?: boolean;
   readonly __type?: string;
   readonly message?: string;
 }
@@ -49,10 +52,8 @@ export class RowSender {
   readonly #target: object;
 
   constructor(options: SenderOptions) {
-    const { database, table, version: RecordVersion, load: LoadId } = options;
-    const target = { TargetDatabaseName: database, TargetTableName: table, RecordVersion, LoadId };
     this.#options = options;
-    this.#target = target;
+    this.#target = targetOf(options);
   }
 
   /** Resolves when every record is stored or rejected. */
@@ -111,6 +112,16 @@ export class RowSender {
   }
 }
 
+/** Returns the members that the header of every batch has. */
+export function targetOf({ database, table, version, load }: SenderOptions): object {
+  return {
+    TargetDatabaseName: database,
+    TargetTableName: table,
+    RecordVersion: version,
+    LoadId: load,
+  };
+}
+
 /** Groups batches into requests that stay within the size limit. */
 function* requestsOf(batches: readonly ColumnBatch[]): Generator<readonly ColumnBatch[]> {
   let some: ColumnBatch[] = [];
@@ -133,7 +144,7 @@ const NO_OUTCOME: BatchOutcome = {
   message: 'The response has no outcome for some rows.',
 };
 
-function errorOf({ __type: type, message }: BatchOutcome): Error | undefined {
+export function errorOf({ __type: type, message }: BatchOutcome): Error | undefined {
   if (type === undefined) return undefined;
   const error = new Error(message);
   error.name = type.split('#').at(-1) ?? '';

@@ -4,6 +4,12 @@
  */
 const DAY_SECONDS = 86_400;
 
+/** What is left of a ClockNumbers when it is sent to another thread. */
+export type ClockCounts = Pick<
+  ClockNumbers,
+  'pairs' | 'triples' | 'dotted' | 'fractions' | 'hasMinutes' | 'isOpen'
+>;
+
 export class ClockNumbers {
   /** The number of values that fit each format. */
   pairs = 0;
@@ -19,27 +25,47 @@ export class ClockNumbers {
   isOpen = true;
 
   add(text: string, value: number): void {
-    if (!this.isOpen) return;
-    if (!(value >= 0 && value <= 240_000) || (value > 24 && !Number.isInteger(value))) {
-      this.isOpen = false;
-      return;
-    }
-    if (!text.includes('.') && !text.includes(',')) {
+    if (!this.#admits(value)) return;
+    const [, fraction] = text.split(/[.,]/);
+    if (fraction !== undefined) this.addDecimal(value, fraction.length, Number(fraction));
+    else {
       if (text.length > 1 && text.startsWith('0')) this.padded = text.length;
-      if (value <= 2400 && value % 100 < 60) this.pairs++;
-      if (value <= 240_000 && value % 100 < 60 && Math.floor(value / 100) % 100 < 60) {
-        this.triples++;
-      }
-      if (value <= 24) this.dotted++;
-      if (value === 0 || value === 1) this.fractions++;
-      return;
+      this.addInteger(value);
     }
-    const [, fraction = ''] = text.split(/[.,]/);
-    if (fraction.length < 3 && value <= 24 && Number(fraction.padEnd(2, '0')) < 60) {
+  }
+
+  /** Adds a number that is written without a decimal mark or leading zeros. */
+  addInteger(value: number): void {
+    if (!this.#admits(value)) return;
+    if (value <= 2400 && value % 100 < 60) this.pairs++;
+    if (value % 100 < 60 && Math.floor(value / 100) % 100 < 60) this.triples++;
+    if (value <= 24) this.dotted++;
+    if (value === 0 || value === 1) this.fractions++;
+  }
+
+  /** Adds a number with so many `digits` after its decimal mark, which spell `fraction`. */
+  addDecimal(value: number, digits: number, fraction: number): void {
+    if (!this.#admits(value)) return;
+    const minutes = digits === 1 ? 10 * fraction : fraction;
+    if (digits < 3 && value <= 24 && minutes < 60) {
       this.dotted++;
-      if (!/^(?:00?|25|50?)$/.test(fraction)) this.hasMinutes = true;
+      if (digits === 0 || minutes % 25 !== 0) this.hasMinutes = true;
     }
-    if (value < 1 && isPartOfDay(value, fraction.length)) this.fractions++;
+    if (value < 1 && isPartOfDay(value, digits)) this.fractions++;
+  }
+
+  /** Adds the numbers that another one has counted. */
+  addAll(other: ClockCounts): void {
+    if (!this.isOpen) return;
+    this.isOpen = other.isOpen;
+    this.hasMinutes ||= other.hasMinutes;
+    for (const name of ['pairs', 'triples', 'dotted', 'fractions'] as const)
+      this[name] += other[name];
+  }
+
+  #admits(value: number): boolean {
+    this.isOpen &&= value >= 0 && value <= 240_000 && (value <= 24 || Number.isInteger(value));
+    return this.isOpen;
   }
 }
 

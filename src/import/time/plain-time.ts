@@ -25,6 +25,8 @@ const [SPACE, PLUS, MINUS, POINT, ZERO, COLON, LETTER_T, LETTER_Z] = Array.from(
 /** The length of a time without decimals and offset, and that of an offset. */
 const SECONDS_LENGTH = 19;
 const OFFSET_LENGTH = 6;
+/** The length of a time with nine decimals. */
+const DECIMALS_END = 29;
 /** Times in these years are positive and fit in 64 bits, in any zone. */
 const YEARS = { min: 1971, max: 2200 };
 
@@ -66,6 +68,16 @@ function isoReader(zone: TimeZone, column: ValueColumn): PlainTimeReader {
     setNanos(column, utc, nanos);
     return true;
   };
+}
+
+/** Whether the bytes are a valid timestamp of the second kind. */
+export function isPlainTime(bytes: Uint8Array, start: number, end: number): boolean {
+  if (end - start < SECONDS_LENGTH) return false;
+  if (Number.isNaN(daySeconds(bytes, start) + clockSeconds(bytes, start + 10))) return false;
+  let at = start + SECONDS_LENGTH;
+  if (at + 1 < end && bytes[at] === POINT && isDigit(bytes[at + 1]!))
+    for (at++; at < end && at < start + DECIMALS_END && isDigit(bytes[at]!); ) at++;
+  return at === end || !Number.isNaN(offsetSeconds(bytes, at, end));
 }
 
 function setNanos({ i32, count }: ValueColumn, seconds: number, nanos: number): void {

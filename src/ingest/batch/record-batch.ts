@@ -38,10 +38,12 @@ export class WriteSettings {
   isKnownOrigin = false;
   /** The `ts:source` of the records that are appended; empty if they have none. */
   source = '';
-  /** The `ts:arrival` of an appended record is its id plus this. */
+  /** The `ts:arrival` of an appended record is its id plus this. Usually, ingest chooses it. */
   arrivalOffset: bigint | undefined = undefined;
   /** Nothing is stored. The outcomes only say which records repeat stored rows. */
   isProbe = false;
+  /** Nothing is stored, but the schema is extended. The outcomes only say which records are invalid. */
+  isCheck = false;
   /** The number of dimensions up to which records may extend their table. */
   dimensionsMax = DIMENSIONS_PER_TABLE_MAX;
   /** The records come from a batch load. Late ones are accepted even if magnetic writes are off. */

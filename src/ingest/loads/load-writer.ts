@@ -12,7 +12,7 @@ import type { RecordBatch } from '../batch/record-batch.ts';
 import type { Ingest } from '../ingest.ts';
 import { LoadStopped } from './load-stopped.ts';
 
-interface LoadWriterOptions extends Omit<BatchWriterOptions, 'write'> {
+export interface LoadWriterOptions extends Omit<BatchWriterOptions, 'write'> {
   readonly ingest: Pick<Ingest, 'write'>;
   readonly accountId: string;
   readonly backoff: Pick<Backoff, 'wait' | 'reset'>;

@@ -1,6 +1,7 @@
 /** Batch load tasks from the request to stored rows and reports, without a process of its own. */
 import { Registry } from 'prom-client';
 import { beforeEach, describe, expect, test } from 'vitest';
+import { withoutObjects } from '../../../test/support/components/bulk-loads.ts';
 import { OWNER, START_MS } from '../../../test/support/components/new-catalog.ts';
 import {
   CONTEXT,
@@ -40,6 +41,7 @@ function newKeeper(changes: Partial<BatchLoadSchedulerOptions> = {}): BatchLoadS
   return new BatchLoadScheduler({
     catalog: world.catalog,
     ingest: world.ingest,
+    bulkLoads: withoutObjects(world),
     buckets: () => buckets,
     creatorOf: () => OWNER,
     clock: { nowMs: () => world.clock.nowMs(), elapsedMs: () => elapsedMs },
@@ -352,16 +354,16 @@ test('a task that was stopped goes on where it was, and counts each row once', a
   }
   const id = await create(MULTI);
   const processed: number[] = [];
+  // So the progress is recorded after every few batches.
+  const clock = { nowMs: () => world.clock.nowMs(), elapsedMs: () => (elapsedMs += 1000) };
   for (let stops = 0; stops < 4; stops++) {
     const limit = 5 + 4 * stops;
     let writes = 0;
     const write: BatchLoadSchedulerOptions['ingest']['write'] = async (decoded, accountId) => {
-      // So the progress is recorded after every few batches.
-      elapsedMs += 1000;
       if (++writes === limit) void scheduler.stop();
       return await world.ingest.write(decoded, accountId);
     };
-    const scheduler = newKeeper({ ingest: { write } });
+    const scheduler = newKeeper({ ingest: { write }, clock });
     await scheduler.settle();
     const { TaskStatus, ProgressReport } = await describeTask(id);
     expect(TaskStatus).toBe('IN_PROGRESS');

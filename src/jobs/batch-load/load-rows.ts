@@ -4,13 +4,14 @@
  */
 import { validation } from '../../base/errors.ts';
 import type { CsvConfiguration, LoadModel } from '../../catalog/api.ts';
+import { ColumnReader } from '../../codecs/columns/api.ts';
 import { CsvReader } from '../../codecs/csv/api.ts';
 import { nextTurn } from '../../host/timers.ts';
-import type { Ingest } from '../../ingest/api.ts';
+import { BatchSeries, copyColumns, type Ingest } from '../../ingest/api.ts';
 import { mappingsOf } from '../measure-mappings.ts';
-import { CsvRecords } from './csv-records.ts';
 import { formatOf } from './file-head.ts';
 import { type LoadPlan, modelError, planOf, sourcesOf } from './load-plan.ts';
+import { ModelRows } from './model-rows.ts';
 import { type LoadedRows, type LoadTarget, RequestWriter, SparePool } from './request-writer.ts';
 
 export interface GivenRows {
@@ -72,7 +73,8 @@ export class RowLoads {
 /** Keeps the series cache and the decode buffers between requests. */
 class RowLoader {
   readonly #request: RequestWriter;
-  readonly #records: CsvRecords;
+  readonly #rows: ModelRows;
+  readonly #series = new BatchSeries();
   readonly #csv: CsvConfiguration;
 
   constructor(
@@ -90,29 +92,42 @@ class RowLoader {
     request.writer.settings.rules = 'timestream';
     this.#csv = csv;
     this.#request = request;
-    this.#records = new CsvRecords({
+    this.#rows = new ModelRows({
       ...own,
       plan,
       header: columns,
-      writer: request.writer,
       onError: (reason, [line]) => request.reject(reason, line),
     });
   }
 
-  load(target: LoadTarget, rows: Uint8Array, rejectedMax: number): Promise<LoadedRows> {
-    const request = this.#request;
-    const { writer } = request;
+  load(target: LoadTarget, content: Uint8Array, rejectedMax: number): Promise<LoadedRows> {
+    const [request, rows] = [this.#request, this.#rows];
     const reader = new CsvReader(formatOf(this.#csv.columnSeparator ?? ',', this.#csv));
-    reader.add(rows);
+    reader.add(content);
     reader.end();
+    rows.forgetRows();
     return request.run(target, async () => {
       for (let row = 1; reader.next(); row++) {
-        const read = this.#records.read(reader);
-        if (typeof read !== 'number') await read;
-        if (writer.isBusy) await writer.waitForCapacity();
-        request.requireRejectedAtMost(rejectedMax);
-        if (row % this.#records.rowsPerTurn === 0) await nextTurn();
+        rows.read(reader);
+        if (row % rows.rowsPerTurn > 0) continue;
+        await this.#write(rejectedMax);
+        await nextTurn();
       }
+      await this.#write(rejectedMax);
     });
+  }
+
+  /** Writes the records of the rows that have been read. */
+  async #write(rejectedMax: number): Promise<void> {
+    const request = this.#request;
+    const onError = (reason: string, line: number) => request.reject(reason, line);
+    for (const { bytes, ids } of this.#rows.writer.take()) {
+      const reader = await ColumnReader.open(bytes, nextTurn);
+      const seriesOf = await this.#series.of(reader);
+      const positionOf = (row: number) => ids[row]!;
+      const rows = { reader, seriesOf, positionOf, lastPositionOf: positionOf, onError };
+      await copyColumns(rows, request.writer);
+    }
+    request.requireRejectedAtMost(rejectedMax);
   }
 }

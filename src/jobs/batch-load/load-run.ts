@@ -1,8 +1,8 @@
 /**
  * Runs a batch load task from its last checkpoint:
  *
- *   files ─► head ─► rows ─► records ─► ingest        every two seconds: await pending writes, then
- *                      └─ errors ─► report            record position and counters in the catalog
+ *   files ─► head ─► rows ─► column batches ─► bulk writer      every two seconds: record the
+ *                      └─ errors ─► ledger ◄─ outcomes ─┘       ledger's position in the catalog
  *
  * After a crash, the rows after the recorded position are written again. The records are identical,
  * so the version rule accepts them without duplicates, and they are counted once.
@@ -22,7 +22,9 @@ import {
   BATCH_LOAD_RESUMABLE_MS,
   BATCH_LOAD_STEP_MS,
   BATCH_LOAD_WAIT_MS_MAX,
+  COLUMN_BATCH_ROWS_MAX,
 } from '../../base/limits/batch-load.ts';
+import { BulkLoad, type BulkLoads } from '../../bulk/api.ts';
 import {
   type AccountCatalog,
   type BatchLoadEntry,
@@ -32,24 +34,25 @@ import {
   mergeLoadErrors,
   type TableName,
 } from '../../catalog/api.ts';
+import { ColumnReader } from '../../codecs/columns/api.ts';
 import { CsvReader } from '../../codecs/csv/api.ts';
 import { Backoff, type RetryPolicy } from '../../host/backoff.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Timers } from '../../host/timers.ts';
 import { nextTurn } from '../../host/timers.ts';
-import type { BatchWriter, Ingest } from '../../ingest/api.ts';
-import { LoadStopped, loadWriter } from '../../ingest/api.ts';
+import type { Ingest } from '../../ingest/api.ts';
+import { LoadStopped } from '../../ingest/api.ts';
 import {
   BucketError,
   type BucketFile,
   type Buckets,
   type ByteRange,
 } from '../../substrate/buckets/api.ts';
-import { CsvRecords } from './csv-records.ts';
 import { asUtf8, type FileHead, readHead, UTF_8 } from './file-head.ts';
-import { LoadErrors } from './load-errors.ts';
+import { LoadLedger } from './load-ledger.ts';
 import { type LoadPlan, planOf, sourcesOf } from './load-plan.ts';
 import { putLoadReport } from './load-report.ts';
+import { ModelRows } from './model-rows.ts';
 import { escapesByBackslash, type UnloadedFile, unloadedFile } from './unloaded-file.ts';
 import { DecompressionError, isGzip, unpacked } from './unpacked.ts';
 
@@ -64,6 +67,7 @@ export interface LoadDeps {
   /** The catalog of the account that the task belongs to. */
   readonly catalog: AccountCatalog;
   readonly ingest: Pick<Ingest, 'write'>;
+  readonly bulkLoads: BulkLoads;
   readonly buckets: Buckets;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -75,66 +79,67 @@ export interface LoadDeps {
 const REPLACED = 'The file was replaced while it was being loaded.';
 /** The line position of a finished file. */
 const ALL_LINES = Number.MAX_SAFE_INTEGER;
-
-type Counts = { -readonly [Name in keyof LoadProgress]: LoadProgress[Name] };
+const NO_RECORDS = new Int32Array();
 
 export class LoadRun {
   readonly #task: BatchLoadEntry;
   readonly #deps: LoadDeps;
   readonly #signal: AbortSignal;
   readonly #backoff: Backoff;
-  readonly #writer: BatchWriter;
-  /** The file that all of the writer's records come from. */
-  #file = '';
-  readonly #counts: Counts;
-  readonly #errors: LoadErrors;
+  readonly #load: BulkLoad;
+  readonly #ledger: LoadLedger;
+  /** The end of the rows that have been read. */
   #position: LoadPosition | undefined;
   #steppedMs: number;
 
   constructor(task: BatchLoadEntry, deps: LoadDeps, signal: AbortSignal) {
-    const { definition, progress, faults, place } = task;
     this.#task = task;
     this.#deps = deps;
     this.#signal = signal;
     this.#backoff = new Backoff(RETRY_POLICY, { ...deps, signal });
-    this.#counts = { ...progress };
-    this.#errors = new LoadErrors(faults);
-    this.#position = place;
+    this.#ledger = new LoadLedger(task);
+    this.#position = task.place;
     this.#steppedMs = deps.clock.elapsedMs();
-    const target = { database: definition.targetDatabaseName, table: definition.targetTableName };
-    this.#writer = loadWriter({
+    this.#load = new BulkLoad(deps.bulkLoads, {
       ...deps,
-      ...target,
-      mayReorder: !deps.catalog.findTable(target)?.schema.kind.keepsEqualRows,
+      ...this.#target,
       accountId: deps.catalog.accountId,
-      backoff: this.#backoff,
-      version: BigInt(definition.recordVersion),
+      backoff: new Backoff(RETRY_POLICY, { ...deps, signal }),
+      signal,
+      version: BigInt(task.definition.recordVersion),
       settings: { rules: 'timestream', isLoad: true, load: task.id },
-      onStored: (records) => {
-        this.#counts.recordsIngested += records;
-      },
-      onRefused: (reason, lines) => {
-        this.#counts.recordIngestionFailures++;
-        this.#errors.add(reason, this.#file, lines);
-      },
+      onRepeated: () => {},
+      onRejected: (reason, record) => this.#ledger.reject(reason, record),
+      onDone: (records) => this.#ledger.settle(records),
     });
   }
 
   /** Resolves when the task has finished or stopped. Throws if the run must be retried. */
   async run(): Promise<BatchLoadStep> {
     try {
-      await this.#checkpoint();
-      for (const file of await this.#filesLeft()) await this.#load(file);
-      await this.#checkpoint();
+      await this.#loadAll();
       return await this.#end();
     } catch (error) {
       this.#signal.throwIfAborted();
       if (error instanceof LoadStopped || isDenied(error)) return await this.#stop(error.message);
       if (!isFinal(error)) throw error;
-      this.#errors.add(error.message);
+      this.#ledger.errors.add(error.message);
       return await this.#end(error.message);
+    }
+  }
+
+  async #loadAll(): Promise<void> {
+    try {
+      await this.#checkpoint();
+      for (const file of await this.#filesLeft()) await this.#loadFile(file);
+      await this.#load.flush();
+      await this.#checkpoint();
+    } catch (error) {
+      // The rows that were read before the bucket failed are stored and counted.
+      if (error instanceof BucketError) await this.#load.flush();
+      throw error;
     } finally {
-      await this.#writer.close();
+      await this.#load.close();
     }
   }
 
@@ -157,7 +162,7 @@ export class LoadRun {
   }
 
   /** Loads a file, or the rest of it. */
-  async #load(file: BucketFile): Promise<void> {
+  async #loadFile(file: BucketFile): Promise<void> {
     const { key, etag } = file;
     const { bucketName } = this.#source.dataSourceS3Configuration;
     this.#require('s3:GetObject', `${bucketName}/${key}`);
@@ -174,15 +179,13 @@ export class LoadRun {
       const head = await this.#readUnchanged(file, () => this.#head(key, plan, unloaded));
       if (typeof head === 'string') return this.#giveUp(file, head);
       this.#position = before ?? { key, etag, bytes: head.bytes, lines: head.lines };
-      if (before === undefined) this.#counts.bytesMetered += head.bytes;
-      await this.#writer.settled();
-      this.#file = key;
-      this.#writer.settings.origin = `${this.#task.id} ${key}`;
-      const records = this.#recordsOf(key, plan, { head, unloaded });
+      if (before === undefined) this.#ledger.open.counts.bytesMetered += head.bytes;
+      const rows = this.#rowsOf(plan, head, unloaded);
       // After a bucket failure, reading resumes after the last row.
-      const problem = await this.#readUnchanged(file, () => this.#readFrom(file, head, records));
+      const problem = await this.#readUnchanged(file, () => this.#readFrom(file, head, rows));
       if (problem !== undefined) return this.#giveUp(file, problem);
       this.#position = { ...this.#position, lines: ALL_LINES };
+      this.#ledger.hold(this.#position, NO_RECORDS);
     } catch (error) {
       if (error instanceof DecompressionError) return this.#giveUp(file, error.message);
       if (!(error instanceof BucketError) || error.kind !== 'no-file') throw error;
@@ -215,19 +218,15 @@ export class LoadRun {
     return await readHead(read, configuration, { needed, known: unloaded?.columns });
   }
 
-  #recordsOf(
-    key: string,
-    plan: LoadPlan,
-    file: { readonly head: FileHead; readonly unloaded: UnloadedFile | undefined },
-  ): CsvRecords {
-    return new CsvRecords({
+  #rowsOf(plan: LoadPlan, head: FileHead, unloaded: UnloadedFile | undefined): ModelRows {
+    return new ModelRows({
       plan,
-      header: file.head.columns,
-      writer: this.#writer,
-      fixed: file.unloaded?.fixed,
+      header: head.columns,
+      fixed: unloaded?.fixed,
       onError: (reason, lines) => {
-        this.#counts.parseFailures++;
-        this.#errors.add(reason, key, lines);
+        const { counts, errors } = this.#ledger.open;
+        counts.parseFailures++;
+        errors.push({ reason, lines });
       },
     });
   }
@@ -235,7 +234,7 @@ export class LoadRun {
   async #readFrom(
     { key, bytes: size }: BucketFile,
     head: FileHead,
-    records: CsvRecords,
+    rows: ModelRows,
   ): Promise<undefined> {
     const { bucketName } = this.#source.dataSourceS3Configuration;
     const place = this.#position!;
@@ -246,70 +245,92 @@ export class LoadRun {
     const stored = this.#deps.buckets.read(bucketName, key, { from, until: size });
     const content = head.isPacked ? unpacked(stored) : stored;
     const reader = new CsvReader(head.format, isPlain ? place.lines : 0);
-    const take = () => this.#takeRows(reader, records, from);
-    for await (const chunk of asUtf8(content, head.encoding)) {
+    for await (const chunk of this.#untilFailure(asUtf8(content, head.encoding), rows)) {
       reader.add(chunk);
-      await take();
+      await this.#takeRows(reader, rows, from);
     }
     reader.end();
-    await take();
+    await this.#takeRows(reader, rows, from);
+    await this.#write(rows);
     return undefined;
   }
 
-  async #takeRows(reader: CsvReader, records: CsvRecords, from: number): Promise<void> {
+  /** Passes the chunks on. If the next one cannot be read, the rows so far are written first. */
+  async *#untilFailure(chunks: AsyncIterable<Uint8Array>, rows: ModelRows) {
+    try {
+      yield* chunks;
+    } catch (error) {
+      await this.#write(rows);
+      throw error;
+    }
+  }
+
+  async #takeRows(reader: CsvReader, rows: ModelRows, from: number): Promise<void> {
     const linesBefore = this.#position!.lines;
-    const writer = this.#writer;
-    let rows = 0;
-    while (reader.next()) {
-      if (reader.lastLine <= linesBefore) continue;
-      const read = records.read(reader);
-      const count = typeof read === 'number' ? read : await read;
-      this.#counts.recordsProcessed += count;
-      if (writer.isBusy) await writer.waitForCapacity();
-      if (++rows % records.rowsPerTurn > 0) continue;
+    rows.forgetRows();
+    for (let count = 1; reader.next(); count++) {
+      const { line, lastLine } = reader;
+      if (lastLine <= linesBefore) continue;
+      const { counts, lastLines } = this.#ledger.open;
+      const records = rows.read(reader);
+      counts.recordsProcessed += records;
+      if (lastLine > line) lastLines.set(line, lastLine);
+      const isFull =
+        counts.recordsProcessed + records > COLUMN_BATCH_ROWS_MAX || rows.writer.isLarge;
+      if (!isFull && count % rows.rowsPerTurn > 0) continue;
       await nextTurn();
+      this.#signal.throwIfAborted();
       this.#advance(reader, from);
-      await this.#checkpointIfDue();
+      const isDue = this.#deps.clock.elapsedMs() - this.#steppedMs >= BATCH_LOAD_STEP_MS;
+      if (isFull || isDue) await this.#write(rows);
+      if (isDue) await this.#checkpoint();
     }
     this.#advance(reader, from);
   }
 
-  /**
-   * Advances the position: all rows up to the reader's have been passed to the writer or have
-   * failed.
-   */
+  /** Hands the records of the rows up to the position to the bulk writer. */
+  async #write({ writer }: ModelRows): Promise<void> {
+    const batches = writer.take();
+    const lines = batches.map(({ ids }) => Array.from(ids));
+    const position = this.#position!;
+    const origin = `${this.#task.id} ${position.key}`;
+    this.#ledger.hold(position, new Int32Array(lines.flat()));
+    for (const [at, { bytes }] of batches.entries()) {
+      const reader = await ColumnReader.open(bytes, nextTurn);
+      await this.#load.add({ reader, origin, positions: lines[at] });
+    }
+    if (this.#ledger.isFull) await this.#load.flush();
+  }
+
+  /** Advances the position to the end of the reader's row. */
   #advance(reader: CsvReader, from: number): void {
     const { key, etag, bytes, lines } = this.#position!;
     if (reader.lastLine <= lines) return;
     const end = from + reader.position;
-    this.#counts.bytesMetered += end - bytes;
+    this.#ledger.open.counts.bytesMetered += end - bytes;
     this.#position = { key, etag, bytes: end, lines: reader.lastLine };
   }
 
   #giveUp({ key, etag, bytes }: BucketFile, reason: string): void {
-    this.#counts.fileFailures++;
-    this.#errors.add(reason, key, [1, 1]);
+    const { counts, errors } = this.#ledger.open;
+    counts.fileFailures++;
+    errors.push({ reason, lines: [1, 1] });
     this.#position = { key, etag, bytes, lines: ALL_LINES };
+    this.#ledger.hold(this.#position, NO_RECORDS);
   }
 
-  async #checkpointIfDue(): Promise<void> {
-    this.#signal.throwIfAborted();
-    if (this.#deps.clock.elapsedMs() - this.#steppedMs >= BATCH_LOAD_STEP_MS)
-      await this.#checkpoint();
-  }
-
-  /** Records a checkpoint, after all writes before the current position have completed. */
+  /** Records what is settled. A large load settles by itself, and is not interrupted for that. */
   async #checkpoint(): Promise<void> {
-    await this.#writer.settled();
+    if (!this.#load.isLarge) await this.#load.flush();
     this.#signal.throwIfAborted();
     this.#require('timestream:WriteRecords', tableResource(this.#target));
-    await this.#move({ status: 'IN_PROGRESS', faults: this.#errors.take() });
+    await this.#move({ status: 'IN_PROGRESS', faults: this.#ledger.errors.take() });
     this.#steppedMs = this.#deps.clock.elapsedMs();
   }
 
   async #move(change: Omit<BatchLoadStep, 'progress' | 'place'>): Promise<BatchLoadStep> {
-    const place = this.#position && { place: this.#position };
-    const step = { progress: { ...this.#counts }, ...place, ...change };
+    const { position: place, totals } = this.#ledger;
+    const step = { progress: { ...totals }, ...(place && { place }), ...change };
     await this.#deps.catalog.updateBatchLoad(this.#task.id, step);
     return step;
   }
@@ -334,9 +355,9 @@ export class LoadRun {
   async #end(cause?: string): Promise<BatchLoadStep> {
     const { catalog, buckets } = this.#deps;
     const task = catalog.batchLoad(this.#task.id);
-    const errors = mergeLoadErrors(task.faults, this.#errors.take());
+    const errors = mergeLoadErrors(task.faults, this.#ledger.errors.take());
     if (errors.length === 0) return await this.#move({ status: 'SUCCEEDED', faults: errors });
-    let message = cause ?? lossOf(this.#counts);
+    let message = cause ?? lossOf(this.#ledger.totals);
     try {
       const report = await this.#withRetries(() => putLoadReport(buckets, task, errors));
       if (report !== undefined) message += ` The error report is ${report}.`;

@@ -5,8 +5,7 @@ import { ServiceError } from '../../base/errors.ts';
 import { LOAD_ROWS_REJECTED_MAX } from '../../base/limits/batch-load.ts';
 import type { TableEntry } from '../../catalog/api.ts';
 import type { BatchWriter, Ingest } from '../../ingest/api.ts';
-import { loadWriter } from '../../ingest/api.ts';
-import { NOTHING_MEASURED } from './csv-records.ts';
+import { loadWriter, NOTHING_MEASURED } from '../../ingest/api.ts';
 
 export interface LoadTarget {
   readonly accountId: string;

@@ -38,6 +38,8 @@ export interface WritePlan {
   /** The path of the new file. */
   readonly path: string;
   readonly groupRows?: number;
+  /** Whether the relation is a scan from JavaScript, any of whose values may be NULL for DuckDB. */
+  readonly isScan?: boolean;
   /** DuckDB's dictionaries hold one zero, whose sign all others would get. */
   readonly hasNegativeZeros?: boolean;
 }
@@ -51,7 +53,8 @@ export async function writeParquet(engine: Engine, plan: WritePlan): Promise<num
 
 function copyStatement(plan: WritePlan): string {
   const { layout, relation, path, groupRows = OBJECT_ROW_GROUP_ROWS } = plan;
-  const items = layout.map((column) => optionalColumn(writtenText(column), column.nameInFile));
+  const item = plan.isScan ? namedColumn : optionalColumn;
+  const items = layout.map((column) => item(writtenText(column), column.nameInFile));
   const fieldIds = layout.map(({ nameInFile, fieldId }) => `${identifier(nameInFile)}: ${fieldId}`);
   const parameters = [
     'FORMAT parquet',
@@ -67,6 +70,10 @@ function copyStatement(plan: WritePlan): string {
     `COPY (SELECT ${items.join(', ')} FROM (${relation}) AS r) ` +
     `TO ${plainLiteral(path)} (${parameters.join(', ')})`
   );
+}
+
+function namedColumn(value: string, name: string): string {
+  return `${value} AS ${identifier(name)}`;
 }
 
 function writtenText({ holds, type, name }: NamedColumn): string {

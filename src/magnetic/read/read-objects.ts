@@ -78,6 +78,8 @@ export interface RowSelector {
   readonly dimensions?: readonly number[];
 }
 
+const LISTED_PATHS_MAX = 64;
+
 /** DuckDB estimates that a condition selects a fifth of the rows. */
 const EXPECTED_SHARE = 5;
 
@@ -238,8 +240,7 @@ function joinText({ path, selection }: RowSelector): string {
 
 /** The lists are in the order of their bases, so a list has the `file_index` of its base. */
 function withoutListedRows(lists: readonly ReadableObject[]): string {
-  const paths = lists.map(({ path }) => plainLiteral(path)).join(', ');
-  const file = `read_parquet([${paths}], hive_partitioning = false)`;
+  const file = `read_parquet(${pathList(lists)}, hive_partitioning = false)`;
   const listed = `SELECT file_index AS list, position AS listed FROM ${file}`;
   return ` ANTI JOIN (${listed}) AS d ON o.file_index = d.list AND o.file_row_number = d.listed`;
 }
@@ -305,14 +306,21 @@ export function objectSource(
   columns: readonly ObjectColumn[],
   options: readonly string[] = [],
 ): string {
-  const paths = objects.map(({ path }) => plainLiteral(path)).join(', ');
   const parameters = [
     `schema = ${schemaText(columns)}`,
     // Otherwise a parent directory named `a=b` would become a column.
     'hive_partitioning = false',
     ...options,
   ];
-  return `read_parquet([${paths}], ${parameters.join(', ')})`;
+  return `read_parquet(${pathList(objects)}, ${parameters.join(', ')})`;
+}
+
+/** DuckDB takes over 3 KB for each item of a list in a statement, so a long one is a single string. */
+function pathList(objects: readonly Pick<ReadableObject, 'path'>[]): string {
+  const paths = objects.map(({ path }) => path);
+  return paths.length <= LISTED_PATHS_MAX || paths.some((path) => path.includes('|'))
+    ? `[${paths.map(plainLiteral).join(', ')}]`
+    : `string_split(${plainLiteral(paths.join('|'))}, '|')`;
 }
 
 function schemaText(columns: readonly ObjectColumn[]): string {

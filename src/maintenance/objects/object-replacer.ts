@@ -23,9 +23,8 @@ import type { TileTaskMetrics } from '../metrics.ts';
 import type { TileSettings } from '../policy/tile-settings.ts';
 import type { HeldTile, SealRecord, TileCommits } from '../scheduler/tile-commits.ts';
 import type { SealJob, SealResult } from '../seal/seal-protocol.ts';
-import type { TargetTile } from '../seal/target-rows.ts';
 import { changedTimes } from './changed-times.ts';
-import { planSeal, type SealPlan } from './plan-seal.ts';
+import { planSeal, type SealPlan, targetTile } from './plan-seal.ts';
 import type { RemoteCompaction } from './remote-compaction.ts';
 import { type PutObjects, retireObjects, type WritingDeps, writeObjects } from './write-objects.ts';
 
@@ -201,13 +200,4 @@ export class ObjectReplacer {
     const records = rejectedRecords({ schema: table.schema, layout, rows: rejected });
     await this.#options.reports.write(rejectedOf(table, records));
   }
-}
-
-function targetTile({ schema, partitionKey }: TableEntry, rectangle: Rectangle): TargetTile {
-  const seriesKeys = schema.dimensions.map((_, id) => assertDefined(schema.seriesKey(id), 'a key'));
-  if (partitionKey.kind === 'measure')
-    return { rectangle, seriesKeys, partitionKey: { kind: 'measure-name' } };
-  const dimensionId = schema.dimensionId(partitionKey.name);
-  const key = dimensionId === undefined ? undefined : ({ kind: 'dimension', dimensionId } as const);
-  return { rectangle, seriesKeys, partitionKey: key };
 }

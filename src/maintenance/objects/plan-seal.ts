@@ -6,19 +6,34 @@
  * Without frozen generations, all objects of the tile are rewritten: a compaction.
  */
 
-import { assert } from '../../base/assert.ts';
+import { assert, assertDefined } from '../../base/assert.ts';
 import { OBJECT_BYTES_MAX } from '../../base/limits/store.ts';
 import { sumOf } from '../../base/numbers/arithmetic.ts';
-import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../../base/rows/hidden-columns.ts';
+import {
+  ARRIVAL_COLUMN_ID,
+  isHiddenColumn,
+  LOAD_COLUMN_ID,
+  REPLACED_COLUMN_ID,
+  SOURCE_COLUMN_ID,
+} from '../../base/rows/hidden-columns.ts';
 import { ALL_TIMES } from '../../base/types.ts';
 import type { TableEntry } from '../../catalog/api.ts';
 import { type MagneticStore, type ObjectLayout, objectLayout } from '../../magnetic/api.ts';
 import type { Slabs, TileSnapshot } from '../../memory/api.ts';
 import { seriesBoundsIn } from '../../scan/api.ts';
-import { canHold, type Slot, type Tile, type TileObject, UNSPLIT } from '../../tiles/api.ts';
+import {
+  canHold,
+  type Rectangle,
+  type Slot,
+  type Tile,
+  type TileObject,
+  UNSPLIT,
+} from '../../tiles/api.ts';
 import { objectsFor, objectWeight } from '../policy/object-size.ts';
 import { slotOf } from '../policy/retiling.ts';
+import { type LoadInput, NO_COLUMN } from '../seal/loaded/load-protocol.ts';
 import type { SealJob } from '../seal/seal-protocol.ts';
+import type { TargetTile } from '../seal/target-rows.ts';
 import { recordBudget } from './record-budget.ts';
 
 export interface SealSources {
@@ -109,6 +124,45 @@ export function planSeal({
   };
 }
 
+/**
+ * Plans the job that writes at most `rows` rows of a bulk load. `objects` are those that may have
+ * their keys. With `slot`, the rows become one re-tiled object.
+ */
+export function planLoad(
+  { table, objects, rows, slot }: LoadSources,
+  loaded: LoadInput,
+  magnetic: MagneticStore,
+  objectRowsMax: number,
+): SealJob {
+  const columns = new Set(loaded.blocks.flatMap(({ columnIds }) => columnIds));
+  columns.delete(NO_COLUMN);
+  for (const id of objects.flatMap((object) => object.columns))
+    if (!isHiddenColumn(id)) columns.add(id);
+  if (loaded.load !== '') columns.add(LOAD_COLUMN_ID);
+  if (loaded.blocks[0]?.appended) columns.add(ARRIVAL_COLUMN_ID).add(SOURCE_COLUMN_ID);
+  const layout = layoutOf(table, [...columns]);
+  const outputs = slot === undefined ? objectsFor(rows, objectRowsMax) : 1;
+  const budget = recordBudget({ layout, inputs: 0, retiledInputs: 0, outputs, loadGenerations: 0 });
+  return {
+    layout,
+    objects: objects.map((each) => ({ key: each.key, weight: 0, ...magnetic.readable(each) })),
+    generations: [],
+    loaded,
+    sortFirst: sortKeyOf(table),
+    slots: slot === undefined ? undefined : [slot],
+    objectRowsMax,
+    budget,
+    staging: Array.from({ length: budget.objectsMax }, () => magnetic.newStagingPath()),
+  };
+}
+
+interface LoadSources {
+  readonly table: TableEntry;
+  readonly objects: readonly TileObject[];
+  readonly rows: number;
+  readonly slot: Slot | undefined;
+}
+
 function overlapping(
   tile: SealSources['tile'],
   snapshots: readonly TileSnapshot[],
@@ -140,8 +194,17 @@ function layoutOf({ schema }: TableEntry, columns: readonly number[]): ObjectLay
   });
 }
 
-function sortKeyOf({ partitionKey, schema }: TableEntry): SealJob['sortFirst'] {
+export function sortKeyOf({ partitionKey, schema }: TableEntry): SealJob['sortFirst'] {
   if (partitionKey.kind === 'measure') return { kind: 'measure' };
   const dimensionId = schema.dimensionId(partitionKey.name);
   return dimensionId === undefined ? { kind: 'measure' } : { kind: 'dimension', dimensionId };
+}
+
+export function targetTile({ schema, partitionKey }: TableEntry, rectangle: Rectangle): TargetTile {
+  const seriesKeys = schema.dimensions.map((_, id) => assertDefined(schema.seriesKey(id), 'a key'));
+  if (partitionKey.kind === 'measure')
+    return { rectangle, seriesKeys, partitionKey: { kind: 'measure-name' } };
+  const dimensionId = schema.dimensionId(partitionKey.name);
+  const key = dimensionId === undefined ? undefined : ({ kind: 'dimension', dimensionId } as const);
+  return { rectangle, seriesKeys, partitionKey: key };
 }

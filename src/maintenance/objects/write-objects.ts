@@ -47,10 +47,12 @@ export async function writeObjects(
   const decoded =
     bytesMax > 0 && job?.slots === undefined ? { table: table.id, bytesMax } : undefined;
   // Verify the inputs first, or a corrupt row would be rewritten with a valid checksum.
-  const parts = job && job.generations.length > 0 ? rowKeyParts(job.layout) : undefined;
+  const forceVerify = job?.loaded === undefined;
+  const hasNewRows = job && (job.generations.length > 0 || job.loaded !== undefined);
+  const parts = hasNewRows ? rowKeyParts(job.layout) : undefined;
   const files = held.read(
     objects.map((object) => ({ object, parts })),
-    { forceVerify: true },
+    { forceVerify },
   );
   const { pinObject } = files;
   try {

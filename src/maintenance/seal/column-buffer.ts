@@ -48,6 +48,11 @@ export class Workspace {
     }
   }
 
+  takeIntegers(length: number): Int32Array {
+    const { buffer, byteOffset } = this.take(4 * length);
+    return new Int32Array(buffer, byteOffset, length);
+  }
+
   /** Returns bytes with arbitrary contents, aligned for any type. */
   take(length: number): Uint8Array {
     const aligned = alignedLength(length);
@@ -60,6 +65,18 @@ export class Workspace {
     this.#offset += aligned;
     return new Uint8Array(this.#memory, this.#offset - aligned, length);
   }
+}
+
+/** The large arrays of a job. A thread that runs many jobs in a row reuses them. */
+export interface JobMemory {
+  /** Holds the columns that are being encoded. */
+  readonly columns: Workspace;
+  /** Holds the sorted rows of a load. */
+  readonly rows: Workspace;
+}
+
+export function newJobMemory(): JobMemory {
+  return { columns: new Workspace(), rows: new Workspace() };
 }
 
 function alignedLength(bytes: number): number {
@@ -99,8 +116,7 @@ export class ColumnBuffer {
     this.type = physicalType(column);
     this.rows = rows;
     this.hasValue = workspace.take(rows).fill(0);
-    const { buffer, byteOffset, length } = workspace.take(rows * (this.isNumeric ? 8 : 4));
-    this.cells = new Int32Array(buffer, byteOffset, length / 4);
+    this.cells = workspace.takeIntegers(this.isNumeric ? 2 * rows : rows);
     this.#strings = workspace.strings;
     this.#strings.forgetRecent();
     this.#firstCode = this.#strings.size;
@@ -155,6 +171,24 @@ export class ColumnBuffer {
     }
   }
 
+  /** Copies `count` values from row `first` on to consecutive rows. Throws SliceTooLarge. */
+  copy(values: VectorView, first: number, target: number, count: number): void {
+    assert(values.kind === this.type && values.allValid, 'whole values of the same type');
+    const { cells } = this;
+    this.hasValue.fill(1, target, target + count);
+    if (values.kind === 'boolean') cells.set(values.bytes.subarray(first, first + count), target);
+    else if (values.kind !== 'varchar')
+      cells.set(halvesOf(values).subarray(2 * first, 2 * (first + count)), 2 * target);
+    else {
+      COPIED_INDEXES.fill(-1);
+      if (values.encoded?.count === 1)
+        cells.fill(this.#copyString(values, first), target, target + count);
+      else
+        for (let at = 0; at < count; at++)
+          cells[target + at] = this.#copyString(values, first + at);
+    }
+  }
+
   /** Sets these rows to NULL. Targets outside of the buffer are ignored. */
   clear({ targets, firstTarget }: Pick<RowMoves, 'targets' | 'firstTarget'>): void {
     for (const target of targets) {
@@ -185,15 +219,11 @@ export class ColumnBuffer {
   /** Returns the total length of the strings in these rows, however many of them are equal. */
   stringBytes(from: number, until: number): number {
     if (this.type !== 'varchar') return 0;
-    const { cells, hasValue } = this;
     let bytes = 0;
-    for (let row = from, code = -1, length = 0; row < until; row++) {
-      if (hasValue[row] === 0) continue;
-      if (cells[row] !== code) {
-        code = cells[row]!;
-        length = this.#strings.byteLength(this.#firstCode + code);
-      }
-      bytes += length;
+    for (let row = from, end = row; row < until; row = end) {
+      end = this.#runEnd(row, until);
+      if (this.hasValue[row] === 1)
+        bytes += (end - row) * this.#strings.byteLength(this.#firstCode + this.cells[row]!);
     }
     return bytes;
   }

@@ -203,6 +203,7 @@ export class ObjectWriter {
         relation,
         groupRows: this.#groupRows,
         hasNegativeZeros,
+        isScan: true,
       });
       const sizesOf = (all: readonly StoredGroup[]): string => all.map(({ rows }) => rows).join();
       assert(

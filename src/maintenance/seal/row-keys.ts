@@ -71,7 +71,10 @@ async function hashRows(
   });
 }
 
-async function hashRuns(source: RowSource, keys: readonly KeyColumn[]): Promise<SeriesHashes> {
+export async function hashRuns(
+  source: RowSource,
+  keys: readonly KeyColumn[],
+): Promise<SeriesHashes> {
   const runs = new Int32Array(source.runStarts.length - 1).map((_, run) => run);
   const hashes = new SeriesHashes(runs.length);
   for (const key of keys) await source.readKey(key, runs, hashes.adderOf(key));

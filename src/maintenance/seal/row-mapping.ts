@@ -13,12 +13,17 @@ import type { ColumnBuffer } from './column-buffer.ts';
 import type { VisitBlock } from './row-source.ts';
 import { rowAt, type SpanRows } from './time-spans.ts';
 
+/** A loop sets fewer rows faster than a call does. */
+const FILLED_ROWS_MIN = 32;
+
 export class RowMapping {
   /** The number of output rows. */
   rows = 0;
   readonly sources: readonly SpanRows[];
   /** For each source, the output row of each of its rows or -1. Undefined if all are -1. */
   readonly #targets: (Int32Array | undefined)[];
+  /** It is determined when the first column is gathered, after which targets must not change. */
+  readonly #isCopied: boolean[] = [];
   readonly #sliceRuns = new Map<SpanRows, { readonly slice: string; readonly runs: SliceRuns }>();
 
   constructor(sources: readonly SpanRows[]) {
@@ -46,12 +51,14 @@ export class RowMapping {
   async gather(column: ColumnContent, from: number, buffer: ColumnBuffer): Promise<void> {
     const inputs = this.sources.flatMap((rows, at) => {
       const targets = this.#targets[at];
-      return targets === undefined ? [] : { rows, targets, from, buffer };
+      if (targets === undefined) return [];
+      this.#isCopied[at] ??= areConsecutive(targets) && areConsecutive(rows.positions);
+      return { rows, targets, from, buffer, isCopied: this.#isCopied[at] };
     });
     if (column.kind === 'version') inputs.reverse();
     for (const input of inputs) {
       if (isKeyColumn(column)) await gatherKey(input, column, this.#runsOf(input));
-      else await gatherValues(input, column);
+      else await gatherValues(input, column, input === inputs[0]);
     }
   }
 
@@ -71,18 +78,35 @@ interface Input {
   /** The output row at which the buffer begins. */
   readonly from: number;
   readonly buffer: ColumnBuffer;
+  /** Whether consecutive rows of the source become consecutive output rows. */
+  readonly isCopied: boolean;
 }
 
-async function gatherKey(
-  { rows, targets, from, buffer }: Input,
-  key: KeyColumn,
-  runs: SliceRuns,
-): Promise<void> {
+function areConsecutive(numbers: Int32Array): boolean {
+  for (let at = 1; at < numbers.length; at++) if (numbers[at] !== numbers[0]! + at) return false;
+  return numbers.length > 0 && numbers[0]! >= 0;
+}
+
+/** Of the rows from `first` to before `end` of a source that is copied, returns those in the buffer. */
+function copiedRange({ targets, from, buffer }: Input, first: number, end: number) {
+  const offset = targets[0]! - from;
+  const row = Math.max(first, -offset);
+  return { row, target: row + offset, count: Math.min(end, buffer.rows - offset) - row };
+}
+
+async function gatherKey(input: Input, key: KeyColumn, runs: SliceRuns): Promise<void> {
+  const { rows, targets, from, buffer } = input;
   const { runStarts } = rows;
   const { cells, hasValue } = buffer;
   await rows.source.readKey(key, runs.inSource, (at, text) => {
     const code = buffer.codeOf(text);
     const run = runs.inSpan[at]!;
+    if (input.isCopied && runStarts[run + 1]! - runStarts[run]! >= FILLED_ROWS_MIN) {
+      const { target, count } = copiedRange(input, runStarts[run]!, runStarts[run + 1]!);
+      cells.fill(code, target, target + count);
+      hasValue.fill(1, target, target + count);
+      return;
+    }
     for (let row = runStarts[run]!, until = runStarts[run + 1]!; row < until; row++) {
       const target = targets[row]! - from;
       if (target < 0 || target >= buffer.rows) continue;
@@ -112,7 +136,7 @@ function sliceRunsOf({ rows, targets, from, buffer }: Input): SliceRuns {
   return { inSpan, inSource: inSpan.map((run) => runs[run]!) };
 }
 
-async function gatherValues(input: Input, column: ColumnContent): Promise<void> {
+async function gatherValues(input: Input, column: ColumnContent, isFirst: boolean): Promise<void> {
   const { rows, targets, from, buffer } = input;
   const { source, positions } = rows;
   const until = from + buffer.rows;
@@ -123,10 +147,15 @@ async function gatherValues(input: Input, column: ColumnContent): Promise<void> 
     return false;
   };
   // An amended row no longer belongs to the load that stored it.
-  if (column.kind === 'measure' && column.columnId === LOAD_COLUMN_ID)
+  if (column.kind === 'measure' && column.columnId === LOAD_COLUMN_ID && !isFirst)
     buffer.clear({ targets, firstTarget: from });
   const scatter: VisitBlock = (firstPosition, values) => {
     const range = [rowAt(rows, firstPosition), rowAt(rows, firstPosition + values.rows)] as const;
+    if (input.isCopied && values.allValid) {
+      const { row, target, count } = copiedRange(input, ...range);
+      if (count > 0) buffer.copy(values, positions[row]! - firstPosition, target, count);
+      return;
+    }
     buffer.scatter(values, {
       positions: positions.subarray(...range),
       firstPosition,

@@ -2,6 +2,7 @@
  * The messages between the main thread and the sealing thread.
  *
  *   main ── seal ─► thread ── sealed | abandoned | failed ──► main  one at a time
+ *   main ── spill ► thread ── spilled | failed ─────────────► main  one at a time
  *   main ── run ──► thread ── done | failed ────────────────► main  one at a time
  *   main ◄─ pins ─► thread                                          during a seal (object-pins.ts)
  *   main ── stop ─► thread                                          exits after the current job
@@ -21,6 +22,7 @@ import type { SlabHandle, SnapshotDescriptor } from '../../memory/api.ts';
 import type { DecodedObject } from '../../operators/api.ts';
 import type { Slot } from '../../tiles/api.ts';
 import type { RecordBudget } from '../objects/record-budget.ts';
+import type { LoadInput, LoadOutcome, SpillJob, SpillResult } from './loaded/load-protocol.ts';
 import type { TargetTile } from './target-rows.ts';
 
 /** An object of the tile that overlaps the generations in time. */
@@ -49,6 +51,8 @@ export interface SealJob {
   readonly boundary?: bigint | undefined;
   /** Snapshots of the generations, the oldest first. */
   readonly generations: readonly SnapshotDescriptor[];
+  /** Rows of a bulk load, in place of generations. No object is then rewritten. */
+  readonly loaded?: LoadInput;
   readonly sortFirst: SortKey;
   /** Divides the output by series key, into one object for each slot, instead of by time. */
   readonly slots?: readonly Slot[] | undefined;
@@ -93,10 +97,13 @@ export interface SealResult {
    * existing_version.
    */
   readonly rejected: readonly (readonly VectorValue[])[];
+  /** Present if the job has rows of a bulk load. */
+  readonly loaded?: LoadOutcome;
 }
 
 export type SealThreadJob =
   | { readonly kind: 'seal'; readonly job: SealJob; readonly pinsObjects: boolean }
+  | { readonly kind: 'spill'; readonly job: SpillJob }
   /** A SQL statement whose first column has numbers. */
   | { readonly kind: 'run'; readonly statement: string };
 
@@ -109,6 +116,7 @@ export type FromSealThread =
   | { readonly kind: 'ready' }
   | PinRequest
   | { readonly kind: 'sealed'; readonly result: SealResult }
+  | { readonly kind: 'spilled'; readonly result: SpillResult }
   | { readonly kind: 'done'; readonly numbers: readonly number[] }
   | { readonly kind: 'abandoned' }
   | { readonly kind: 'failed'; readonly text: string };
@@ -129,4 +137,5 @@ export interface SealThreadSettings {
 export interface SealThreadData extends SealThreadSettings {
   /** One 32-bit integer, which the main thread sets to 1 to abandon the current job. */
   readonly abandon: SharedArrayBuffer;
+  readonly isForLoads: boolean;
 }

@@ -16,6 +16,8 @@ import { post } from '../../host/threads/thread-messages.ts';
 import { giveWay } from '../../host/threads/thread-priority.ts';
 import { PinClient } from '../../magnetic/api.ts';
 import { Slabs } from '../../memory/api.ts';
+import { newJobMemory } from './column-buffer.ts';
+import { spillRun } from './loaded/spill-run.ts';
 import {
   type FromSealThread,
   SealAbandoned,
@@ -41,6 +43,8 @@ const engine = await openEngine({
   allowedDirectories: settings.allowedDirectories,
 });
 joinMemoryBudget('sealing', { engine });
+/** The thread of a bulk load ends with the load, so it may keep its memory until then. */
+const memory = settings.isForLoads ? newJobMemory() : undefined;
 const pins = new PinClient(send);
 const noteJobEnded = collectGarbageWhenIdle(GARBAGE_BYTES / 4);
 
@@ -67,8 +71,15 @@ async function handle(message: ToSealThread): Promise<void> {
     if (message.kind === 'run') {
       const rows = await readRows(engine, message.statement);
       send({ kind: 'done', numbers: rows.map(([first]) => Number(first)) });
+    } else if (message.kind === 'spill') {
+      checkpoint();
+      send({ kind: 'spilled', result: await spillRun(message.job, memory) });
     } else {
-      const options = { checkpoint, pinObject: message.pinsObjects ? pins.pinObject : undefined };
+      const options = {
+        checkpoint,
+        memory,
+        pinObject: message.pinsObjects ? pins.pinObject : undefined,
+      };
       send({ kind: 'sealed', result: await writeSealJob(engine, slabs, message.job, options) });
     }
   } catch (error) {

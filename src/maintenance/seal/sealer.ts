@@ -12,6 +12,7 @@ import { post } from '../../host/threads/thread-messages.ts';
 import { systemTimers } from '../../host/timers.ts';
 import { type PinObject, type PinRequest, PinServer } from '../../magnetic/api.ts';
 import type { MemoryStore, SlabFeed } from '../../memory/api.ts';
+import type { SpillJob, SpillResult } from './loaded/load-protocol.ts';
 import {
   type FromSealThread,
   SealAbandoned,
@@ -31,6 +32,8 @@ const PRESSURE_POLL_MS = 50;
 export interface SealerOptions {
   readonly settings: SealThreadSettings;
   readonly memory: MemoryStore;
+  /** Whether the thread keeps its low priority, because its jobs free no memory. */
+  readonly isForLoads?: boolean;
   /** The module that the thread runs, for tests. */
   readonly module?: URL;
 }
@@ -86,6 +89,12 @@ export class ThreadSealer implements Sealer {
     throw new Error(outcome.kind === 'failed' ? outcome.text : 'unexpected response to a seal job');
   }
 
+  async spill(job: SpillJob): Promise<SpillResult> {
+    const outcome = await this.#submit({ kind: 'spill', job });
+    if (outcome.kind === 'spilled') return outcome.result;
+    throw new Error(outcome.kind === 'failed' ? outcome.text : 'unexpected response to a spill');
+  }
+
   /** Runs a SQL statement that writes a file, and returns the number of rows written. */
   async run(statement: string): Promise<number> {
     const [rows = 0] = await this.select(statement);
@@ -103,9 +112,9 @@ export class ThreadSealer implements Sealer {
   /** Jobs run in submission order. */
   #submit(job: SealThreadJob, pins?: PinServer): Promise<Outcome> {
     return this.#queue.run(async () => {
-      const { memory } = this.#options;
+      const { memory, isForLoads } = this.#options;
       const staysUrgent = this.#thread?.isLowPriority === false && memory.isFull(RELAXED_SHARE);
-      const isUrgent = staysUrgent || memory.isFull(URGENT_SHARE);
+      const isUrgent = !isForLoads && (staysUrgent || memory.isFull(URGENT_SHARE));
       if (isUrgent && this.#thread?.isLowPriority) await this.#endThread();
       if (this.#isStopped) return { kind: 'failed', text: 'the sealing thread was stopped' };
       const thread = this.#started();
@@ -156,7 +165,11 @@ export class ThreadSealer implements Sealer {
   #start(): Thread {
     const { settings, memory, module } = this.#options;
     const worker = new Worker(module ?? new URL('./seal-thread.js', import.meta.url), {
-      workerData: { ...settings, abandon: this.#abandon.buffer } satisfies SealThreadData,
+      workerData: {
+        ...settings,
+        abandon: this.#abandon.buffer,
+        isForLoads: this.#options.isForLoads ?? false,
+      } satisfies SealThreadData,
       name: 'seal',
     });
     let failure = new Error('the sealing thread ended');

@@ -118,7 +118,17 @@ export function rowsInPart(source: RowSource, parts: Uint8Array, part: number): 
 }
 
 export function allRows(source: RowSource): SpanRows {
-  return rowsInPart(source, new Uint8Array(source.runStarts.length - 1), 0);
+  const { runStarts, isExcluded } = source;
+  const runs = runStarts.length - 1;
+  if (isExcluded?.includes(1) || runStarts.some((start, run) => start === runStarts[run + 1]))
+    return rowsInPart(source, new Uint8Array(runs), 0);
+  return { source, positions: countTo(runStarts[runs]!), runs: countTo(runs), runStarts };
+}
+
+function countTo(end: number): Int32Array {
+  const numbers = new Int32Array(end);
+  for (let at = 0; at < end; at++) numbers[at] = at;
+  return numbers;
 }
 
 function flaggedRows(source: RowSource, flags: Uint8Array, rows: number): SpanRows {

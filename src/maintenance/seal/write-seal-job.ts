@@ -6,6 +6,7 @@
  *     objects that share a row key with them ───┴─► merged by version, one time span at a time
  *     re-tiled objects that share one ──► each merged alone with the rows of its own keys
  *     other objects ──► unchanged
+ *     rows of a bulk load ──► those whose key no object has (loaded/new-rows.ts)
  *
  * Objects may overlap in time but never share a row key, so late rows and host-by-host backfills
  * are written without rewriting earlier objects.
@@ -43,11 +44,13 @@ import type { Slabs } from '../../memory/api.ts';
 import { type Slot, UNSPLIT } from '../../tiles/api.ts';
 import { withinListedBytes } from '../objects/record-budget.ts';
 import { objectsFor } from '../policy/object-size.ts';
-import { Workspace } from './column-buffer.ts';
+import { type JobMemory, newJobMemory, type Workspace } from './column-buffer.ts';
 import { LOAD_COLUMN, RejectedRows, replacedByLoads } from './conflicts.ts';
 import { describeSeries, needsIndex } from './describe-series.ts';
 import { GenerationSource } from './generation-source.ts';
 import { keyParts } from './key-parts.ts';
+import type { LoadInput } from './loaded/load-protocol.ts';
+import { newRowsOf } from './loaded/new-rows.ts';
 import { type Conflicts, mergeRows, type OnMatch } from './merge-rows.ts';
 import { ObjectSource } from './object-source.ts';
 import { ObjectWriter, type ReadSlice } from './object-writer.ts';
@@ -79,17 +82,20 @@ export async function writeSealJob(
   options: Partial<Pick<SealContext, 'pieceBytes' | 'checkpoint'>> & {
     /** Present if the files of the objects may lack some parts. */
     readonly pinObject?: PinObject | undefined;
+    readonly memory?: JobMemory | undefined;
   } = {},
 ): Promise<SealResult> {
   const { pieceBytes = SEAL_PIECE_BYTES, checkpoint = () => {} } = options;
-  const context = { engine, workspace: new Workspace(), pieceBytes, checkpoint };
+  const { columns: workspace, rows } = options.memory ?? newJobMemory();
+  rows.clear();
+  const context = { engine, workspace, pieceBytes, checkpoint };
   const run = new SealRun(
     context,
     job,
     job.generations.map((each) => new GenerationSource(slabs, each)),
   );
   try {
-    return await run.write(options.pinObject);
+    return await run.write(options.pinObject, rows);
   } finally {
     run.close();
   }
@@ -122,13 +128,18 @@ class SealRun {
     this.#rejected = new RejectedRows(context, job.layout);
   }
 
-  async write(pinObject: PinObject | undefined): Promise<SealResult> {
-    const { slots } = this.#job;
+  async write(pinObject: PinObject | undefined, memory: Workspace): Promise<SealResult> {
+    const { slots, loaded } = this.#job;
+    if (loaded !== undefined) return await this.#writeLoaded(loaded, pinObject, memory);
     await this.#openObjects(pinObject);
     const [only, other] = this.#generations;
     if (only && !other && !only.isExcluded && this.#objects.size === 0)
       await this.#writeAlone(only);
     else await (slots === undefined ? this.#writeByTime() : this.#writeByKey(slots));
+    return this.#result();
+  }
+
+  #result(): SealResult {
     return {
       replaced: [...this.#replaced, ...this.#objects.keys()],
       written: this.#written,
@@ -140,6 +151,31 @@ class SealRun {
 
   close(): void {
     for (const source of this.#objects.values()) source.close();
+  }
+
+  /** With a slot, the rows are a range of series already, and become one object. */
+  async #writeLoaded(
+    input: LoadInput,
+    pinObject: PinObject | undefined,
+    memory: Workspace,
+  ): Promise<SealResult> {
+    const { slots: [slot] = [], objectRowsMax, layout } = this.#job;
+    const keys = this.#keys;
+    const reading = { keys, fetch: pinObject && fetchBy(pinObject), parts: rowKeyParts(layout) };
+    const { source, count, outcome } = await newRowsOf(
+      this.#job,
+      input,
+      { keys, memory },
+      (object) => {
+        this.#context.checkpoint();
+        return ObjectSource.open(this.#context.engine, { ...reading, object });
+      },
+    );
+    const objects = slot === undefined ? objectsFor(count, objectRowsMax) : Math.min(1, count);
+    if (objects === 1) await this.#writeSorted(allRows(source), slot ?? UNSPLIT);
+    for (const span of objects > 1 ? await this.#spansOf([source], objects) : [])
+      await this.#writeSorted(await rowsInSpan(source, span), UNSPLIT);
+    return { ...this.#result(), loaded: outcome };
   }
 
   /** Opens the objects that share a key with the generations, or all if there are no generations. */

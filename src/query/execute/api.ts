@@ -14,6 +14,7 @@ export {
 export type { ResultFraming } from '../results/encoding/columnar-encoder.ts';
 export { type PageEncoding, transcode, WIRE_ENCODINGS } from '../results/encoding/encodings.ts';
 export { parquetFraming } from '../results/encoding/parquet-pages.ts';
+export { type RecordLayout, recordPageOf } from '../results/encoding/record-pages.ts';
 export { type ResultRow, scalarText, valuesOf } from '../results/encoding/typed-values.ts';
 export { columnsOf, type FixedResult } from '../results/fixed-pages.ts';
 export { queryOf } from './prepare/inner-query.ts';
@@ -31,6 +32,7 @@ export type { QueryInsights, ScanInsights } from './service/query-insights.ts';
 export { scanInsights } from './service/query-insights.ts';
 export type { QueryResult } from './service/query-result.ts';
 export type { ConsumeRows } from './service/statement-pages.ts';
+export { VALUES_PAGE } from './service/statement-pages.ts';
 export type { PreparerOptions, StatementRequest } from './service/statement-preparer.ts';
 export { writePart } from './service/unload-parts.ts';
 export { SmallQueries, type SmallQueriesOptions } from './threads/small-queries.ts';

@@ -2,6 +2,7 @@
 import type { Reading } from '../../operators/api.ts';
 import type { ReadResult } from '../../scan/api.ts';
 import type { PageEncoding } from './encoding/encodings.ts';
+import type { RecordLayout } from './encoding/record-pages.ts';
 import type { ResultFile, UnloadedSize } from './files/files-task.ts';
 
 export interface PageRequest {
@@ -10,7 +11,7 @@ export interface PageRequest {
   /** Whether a larger row gets a page of its own, up to LONG_ROW_BYTES_MAX. */
   readonly hasLongRows?: boolean;
   /** The default is Timestream JSON. */
-  readonly encoding?: PageEncoding | undefined;
+  readonly encoding?: PageEncoding | RecordLayout | undefined;
 }
 
 export interface EncodedPage {

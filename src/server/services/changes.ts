@@ -16,7 +16,7 @@ import { crashingAt } from './writing.ts';
 export function newChanges(
   context: ServerDeps,
   stores: Stores,
-  { ingest, tileScheduler }: Writing,
+  { ingest, tileScheduler, bulkLoads }: Writing,
   { engine, creatorOf }: { readonly engine: QueryEngine; readonly creatorOf: CreatorOf },
 ): ChangeDeps {
   const { clock, config, platform, logger, registry } = context;
@@ -49,5 +49,5 @@ export function newChanges(
     catalogBarrier: async () => await rows.catalogBarrier?.pass(),
   });
   const excessBytes = (): number => memory.excessBytes(BATCH_LOAD_MEMORY_SHARE);
-  return { ...common, transactions, excessBytes, region: config.region };
+  return { ...common, transactions, bulkLoads, excessBytes, region: config.region };
 }

@@ -6,6 +6,7 @@
 import type { CreatorOf } from '../../base/caller.ts';
 import {
   BatchLoadScheduler,
+  LoadStreams,
   NotificationQueue,
   notificationCounter,
   QueryNotifications,
@@ -22,6 +23,7 @@ import type { Writing } from './writing.ts';
 export interface Jobs {
   readonly schedules: QueryScheduler;
   readonly notifications: QueryNotifications;
+  readonly loadStreams: LoadStreams;
   /** Does all background work that is due now, including the maintenance of tiles. */
   settle(): Promise<void>;
 }
@@ -60,8 +62,11 @@ export async function openJobs(
   const loads = new BatchLoadScheduler({ ...deps, buckets, isOurs: () => isFirst(memory) });
   supervisor.add('work', 'scheduled queries', schedules);
   supervisor.add('work', 'batch loads', loads);
+  const loadStreams = new LoadStreams({ ...changes, ingest, timers: platform.timers });
+  supervisor.add('work', 'load streams', loadStreams);
   return {
     schedules,
+    loadStreams,
     notifications,
     async settle() {
       await loads.settle();

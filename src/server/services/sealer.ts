@@ -2,15 +2,17 @@
 import type { ObjectWriter } from '../platform.ts';
 import type { WorkerPoolDeps } from './query-workers.ts';
 
-export function newSealer(deps: WorkerPoolDeps): ObjectWriter {
+/** `loadThread` is the number of a thread of bulk loads. */
+export function newSealer(deps: WorkerPoolDeps, loadThread?: number): ObjectWriter {
   const { config, platform, spillDir, magnetic, memory, disk } = deps;
   return platform.startSealer({
     settings: {
       memoryBytesMax: config.sealMemoryBytesMax,
       allowedDirectories: magnetic.engineDirs,
-      tempDir: `${spillDir}/seal`,
+      tempDir: `${spillDir}/${loadThread === undefined ? 'seal' : `load-${loadThread}`}`,
       spillLimit: disk.sealingLimit,
     },
     memory,
+    isForLoads: loadThread !== undefined,
   });
 }

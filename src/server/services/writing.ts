@@ -3,6 +3,7 @@
 import type { Callers } from '../../access/api.ts';
 import { TableRestores } from '../../backup/api.ts';
 import { NATS_USED_SHARE_MAX } from '../../base/limits/substrate.ts';
+import { BulkLoads, type BulkLoadsOptions, bulkLimits } from '../../bulk/api.ts';
 import { limitSeriesCaches } from '../../host/memory/series-cache-limits.ts';
 import { randomHex } from '../../host/random.ts';
 import { Ingest } from '../../ingest/api.ts';
@@ -43,6 +44,7 @@ export interface Writing {
   readonly ingest: Ingest;
   readonly sealer: ObjectWriter;
   readonly tileScheduler: TileScheduler;
+  readonly bulkLoads: BulkLoads;
   readonly tableRestores: TableRestores;
   readonly erasures: Erasures;
   readonly offloader: TileOffloader;
@@ -73,7 +75,8 @@ export function openWriting(
   tableMetrics(context.registry, catalog);
   const failing = new FailingTiles({ catalog, memory, settings: tileSettingsOf(context, stores) });
   const ingest = newIngest(context, storage, { ...stores, losses, failing });
-  const sealer = newSealer({ ...context, ...stores, memory, spillDir: storage.spillDir });
+  const forSealers = { ...context, ...stores, memory, spillDir: storage.spillDir };
+  const sealer = newSealer(forSealers);
   const parts = { ...stores, memory, ingest, reports, sealer, failing };
   const scheduler = newTileScheduler(context, storage, parts);
   rows.trustedTime?.announce(() => Number(scheduler.trustedNow() / 1_000_000n));
@@ -96,13 +99,17 @@ export function openWriting(
     },
     stop: () => scheduler.stop().then(() => losses.flush()),
   });
+  const bulkLoads = newBulkLoads(context, { ...parts, scheduler }, (thread) =>
+    newSealer(forSealers, thread),
+  );
+  supervisor.add('work', 'bulk loads', bulkLoads);
   supervisor.add('work', 'offloader', offloader);
   supervisor.add('work', 'erasures', erasures);
   // Reports are also flushed before maintenance stops, because a seal may outlast the time limit.
   supervisor.add('work', 'reports', { stop: () => losses.flush() });
   const tableRestores = newTableRestores(context, storage, stores);
   const maintenance = { sealer, tileScheduler: scheduler, tableRestores, erasures, offloader };
-  return { ingest, ...maintenance, reports: sink, losses };
+  return { ingest, bulkLoads, ...maintenance, reports: sink, losses };
 }
 
 function newIngest(
@@ -220,6 +227,31 @@ function newTileScheduler(
     timers,
     logger,
     registry,
+  });
+}
+
+function newBulkLoads(
+  context: ServerDeps,
+  stores: Stores & {
+    readonly disk: DiskUsage;
+    readonly ingest: Ingest;
+    readonly scheduler: TileScheduler;
+  },
+  startSealer: BulkLoadsOptions['startSealer'],
+): BulkLoads {
+  const { config, platform, clock, logger, registry } = context;
+  const { catalog, magnetic, disk, ingest, scheduler } = stores;
+  const { memory, catalogBarrier } = stores.rows;
+  return new BulkLoads({
+    ...{ catalog, magnetic, memory, disk, ingest, scheduler, clock, logger, registry, startSealer },
+    limits: platform.bulkLimits ?? bulkLimits(config.processBytesMax, config.queryWorkers),
+    objectRowsMax: tileSettingsOf(context, stores).objectRowsMax,
+    isOwned: (tile) => memory.isOwned(shardOf(tile, catalog.state)),
+    catalogBarrier: async () => await catalogBarrier?.pass(),
+    reached: crashingAt(context),
+    files: platform.disk,
+    timers: platform.timers,
+    memoryBudget: platform.memoryBudget,
   });
 }
 

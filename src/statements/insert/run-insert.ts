@@ -8,14 +8,14 @@ import { tableResource } from '../../base/caller.ts';
 import { type ServiceError, validation } from '../../base/errors.ts';
 import { lastUpsertOf } from '../../catalog/api.ts';
 import type { Insertion, NewTable } from '../../query/analyse/api.ts';
-import type { ResultRow } from '../../query/execute/api.ts';
 import type { CatalogLookup } from '../../query/resolve/api.ts';
 import type { Committed } from '../../transactions/api.ts';
 import { type AppendedRows, type Transaction, tableGone } from '../../transactions/api.ts';
+import type { QueryPages } from '../change-pages.ts';
 import { Definitions, unlessIgnored } from '../ddl/definitions.ts';
 import type { ChangeDeps, StatementRun } from '../sent-statement.ts';
 import { inTransaction } from '../sent-statement.ts';
-import { RowCopy } from './row-copy.ts';
+import { copyRows } from './row-copy.ts';
 
 /** A statement whose query has been prepared. */
 export interface PreparedInsert extends StatementRun {
@@ -36,7 +36,7 @@ export interface InsertResult extends Committed {
 /** Resolves when all rows are durable and visible. The next of `pages` is computed on demand. */
 export async function runInsert(
   insert: PreparedInsert & { readonly signal: AbortSignal },
-  pages: AsyncIterable<readonly ResultRow[]>,
+  pages: QueryPages,
   deps: ChangeDeps,
 ): Promise<InsertResult> {
   const { insertion, request } = insert;
@@ -48,7 +48,7 @@ export async function runInsert(
       ? await appendToNewTable(creates, transaction, new Definitions(deps, request.caller))
       : await appendToTable(insert, transaction, deps);
     if (rows === undefined) return;
-    await new RowCopy(insertion, rows, deps).run(pages, request.sentBy?.fencingTokens);
+    await copyRows({ insertion, rows, pages, request }, deps);
     equalRows = rows.written - (await rows.count());
     if (creates && equalRows > 0) throw equalRowsError(equalRows);
   };

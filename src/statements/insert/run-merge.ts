@@ -10,16 +10,16 @@
 import { tableResource } from '../../base/caller.ts';
 import { MERGE_ACTIONS } from '../../query/resolve/api.ts';
 import type { Committed, Transaction } from '../../transactions/api.ts';
-import type { RowBatches } from '../change-pages.ts';
+import type { QueryPages } from '../change-pages.ts';
 import type { SpoolFile } from '../mutate/spool-file.ts';
 import { type ChangeDeps, inTransaction } from '../sent-statement.ts';
-import { RowCopy } from './row-copy.ts';
+import { copyRows } from './row-copy.ts';
 import { appendToTable, type PreparedInsert } from './run-insert.ts';
 
-/** `batches` are the rows of the query, or those of `file.source` if the statement deletes. */
+/** `pages` are the rows of the query, or those of `file.source` if the statement deletes. */
 export async function runMerge(
   merge: PreparedInsert & { readonly signal: AbortSignal },
-  { file, batches }: { readonly file: SpoolFile | undefined; readonly batches: RowBatches },
+  { file, pages }: { readonly file: SpoolFile | undefined; readonly pages: QueryPages },
   deps: ChangeDeps,
 ): Promise<Committed> {
   const { insertion, request, signal } = merge;
@@ -27,15 +27,15 @@ export async function runMerge(
   const work = async (transaction: Transaction): Promise<void> => {
     if (deletion !== undefined) deps.catalog.compatibility.require('batches');
     const rows = await appendToTable(merge, transaction, deps);
-    let stored = batches;
+    let stored = pages;
     if (file !== undefined && deletion !== undefined) {
-      await file.write(batches);
+      await file.write(pages);
       const isDeleted = file.lastColumn;
       if (await file.has(isDeleted, signal))
         transaction.changeRows(await file.plan(deletion, signal, isDeleted), request.queueMsMax);
       stored = file.rows(`NOT ${isDeleted}`, signal);
     }
-    await new RowCopy(insertion, rows, deps).run(stored, request.sentBy?.fencingTokens);
+    await copyRows({ insertion, rows, pages: stored, request }, deps);
   };
   const operations = clauses.map((kind) => MERGE_ACTIONS[kind]);
   const resource = tableResource(insertion.table);

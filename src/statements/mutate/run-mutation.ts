@@ -7,7 +7,7 @@ import type { Mutation } from '../../mutations/api.ts';
 import type { AnalysedChange } from '../../query/analyse/api.ts';
 import { CHANGE_ACTIONS } from '../../query/execute/api.ts';
 import type { Committed } from '../../transactions/api.ts';
-import type { RowBatches } from '../change-pages.ts';
+import type { QueryPages } from '../change-pages.ts';
 import type { ChangeDeps, StatementRun } from '../sent-statement.ts';
 import { inTransaction } from '../sent-statement.ts';
 import type { SpoolFile } from './spool-file.ts';
@@ -32,7 +32,7 @@ export function runMutation(
 /** Runs the sub-queries of a statement into a file, and then the statement, which reads that. */
 export async function runWithSubqueries(
   change: AnalysedChange,
-  { file, batches }: { readonly file: SpoolFile; readonly batches: RowBatches },
+  { file, pages }: { readonly file: SpoolFile; readonly pages: QueryPages },
   run: StatementRun & { readonly signal: AbortSignal },
   deps: ChangeDeps,
 ): Promise<Committed> {
@@ -46,7 +46,7 @@ export async function runWithSubqueries(
       { ...run, commitsInParts },
       { operations, resource },
       async (transaction) => {
-        await file.write(batches);
+        await file.write(pages);
         transaction.changeRows(await file.plan(change, run.signal), run.request.queueMsMax);
       },
     );

@@ -6,11 +6,12 @@ import { validation } from '../../base/errors.ts';
 import { SPOOLED_ROWS_MAX } from '../../base/limits/query.ts';
 import { type Mutation, planWithCompanions } from '../../mutations/api.ts';
 import type { AnalysedChange } from '../../query/analyse/api.ts';
-import type { PreparedQuery, QueryEngine, ResultRow } from '../../query/execute/api.ts';
+import type { PreparedQuery, QueryEngine } from '../../query/execute/api.ts';
+import { VALUES_PAGE, valuesOf } from '../../query/execute/api.ts';
 import { spooledValue, spoolFile } from '../../query/lower/api.ts';
 import { timeBoundsOf, withTimeBounds } from '../../query/plan/api.ts';
 import type { PageSource } from '../../query/results/api.ts';
-import type { RowBatches } from '../change-pages.ts';
+import type { QueryPages } from '../change-pages.ts';
 import type { SentStatement } from '../sent-statement.ts';
 
 export class SpoolFile {
@@ -35,10 +36,10 @@ export class SpoolFile {
     return this.#planned.query.columns.at(-1)!.name;
   }
 
-  /** Runs the query. `batches` are the rows of `source`. Throws ValidationException. */
-  async write(batches: RowBatches): Promise<void> {
-    for await (const rows of batches) {
-      if (Number(rows[0]?.[0] ?? 0) <= SPOOLED_ROWS_MAX) continue;
+  /** Runs the query. `pages` are the rows of `source`. Throws ValidationException. */
+  async write(pages: QueryPages): Promise<void> {
+    for await (const page of pages(VALUES_PAGE)) {
+      if (Number(valuesOf(page)[0]?.[0] ?? 0) <= SPOOLED_ROWS_MAX) continue;
       throw validation(
         `The sub-queries of a statement, or a MERGE that deletes, can have at most ${SPOOLED_ROWS_MAX} ` +
           'rows. Use DISTINCT or a condition in the sub-query, or divide the statement.',
@@ -64,12 +65,12 @@ export class SpoolFile {
     return count !== 0n;
   }
 
-  /** Yields the rows of the query that satisfy the SQL condition. */
-  rows(where: string, signal: AbortSignal): AsyncGenerator<readonly ResultRow[]> {
+  /** Returns the rows of the query that satisfy the SQL condition. */
+  rows(where: string, signal: AbortSignal): QueryPages {
     const { columns } = this.#planned.query;
     const types = columns.map(({ type }) => type);
-    const select = this.#select(columns.map(spooledValue), where);
-    return this.#engine.rowsOverFiles(select, types, this.#sender, signal);
+    const text = this.#select(columns.map(spooledValue), where);
+    return (request) => this.#engine.pagesOverFiles({ text, types }, this.#sender, signal, request);
   }
 
   /** The file need not exist. After a crash, the next start removes it. */

@@ -19,7 +19,7 @@ import type { Clock } from '../../host/clock.ts';
 import type { Timers } from '../../host/timers.ts';
 import { RunFailure } from '../../operators/api.ts';
 import type { ResultColumn } from '../../query/analyse/api.ts';
-import type { QueryMetrics, ScanInsights } from '../../query/execute/api.ts';
+import type { PageEncoding, QueryMetrics, ScanInsights } from '../../query/execute/api.ts';
 import { timeoutError, transcode } from '../../query/execute/api.ts';
 import type { Reader, Use } from '../../query/resolve/api.ts';
 import type {
@@ -28,6 +28,9 @@ import type {
   PageSource,
   UnloadedSize,
 } from '../../query/results/api.ts';
+
+/** Clients name their encoding. */
+type ClientPageRequest = PageRequest & { readonly encoding?: PageEncoding | undefined };
 
 export interface QueryPage {
   readonly rows: Uint8Array;
@@ -45,7 +48,7 @@ interface LatestPage {
   readonly number: number;
   readonly page: EncodedPage;
   /** The encoding that the first call for this page requested. */
-  readonly encoding: PageRequest['encoding'];
+  readonly encoding: ClientPageRequest['encoding'];
   /** Number of responses with this page that have not been released. */
   readers: number;
   isOvertaken: boolean;
@@ -194,7 +197,7 @@ export class QueryRun {
    */
   async page(
     number: number,
-    request: PageRequest,
+    request: ClientPageRequest,
     timeUp: Promise<void> | undefined,
   ): Promise<QueryPage> {
     if (this.#state === 'cancelled') throw this.#withNotice(cancelledError());
@@ -232,7 +235,7 @@ export class QueryRun {
     return true;
   }
 
-  #handedOut(made: LatestPage, { encoding }: PageRequest): QueryPage {
+  #handedOut(made: LatestPage, { encoding }: ClientPageRequest): QueryPage {
     const { number, page } = made;
     if (!page.last) this.#clientHasToken = true;
     let isReleased = false;
@@ -252,7 +255,7 @@ export class QueryRun {
     };
   }
 
-  #begin(number: number, request: PageRequest) {
+  #begin(number: number, request: ClientPageRequest) {
     const page = this.#make(number, request);
     // If the call has given up waiting, a failure must not count as unhandled. The next call gets
     // it.
@@ -260,7 +263,7 @@ export class QueryRun {
     return { number, page };
   }
 
-  async #make(number: number, request: PageRequest): Promise<LatestPage> {
+  async #make(number: number, request: ClientPageRequest): Promise<LatestPage> {
     const { metrics, clock } = this.#measures ?? {};
     const startMs = clock?.elapsedMs() ?? 0;
     try {

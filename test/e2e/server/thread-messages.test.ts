@@ -280,6 +280,8 @@ test('the sealing thread exchanges every kind of message', async () => {
     pinned: 'often',
     unpin: 'often',
     sealed: 'often',
+    spill: 'often',
+    spilled: 'often',
     abandoned: 'once',
     done: 'often',
     failed: 'often',

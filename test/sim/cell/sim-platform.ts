@@ -12,6 +12,7 @@ import type { ObjectWriter, Platform, QueryWorkers } from '../../../src/server/p
 import { RestrictedBuckets } from '../../../src/substrate/buckets/api.ts';
 import type { Receiver } from '../../../src/substrate/notifications/api.ts';
 import { withBase } from '../../../src/tiles/api.ts';
+import { SMALL_LOADS } from '../../support/components/bulk-loads.ts';
 import { InProcessWorkers } from '../../support/components/in-process-workers.ts';
 import { SMALL_RANGES } from '../../support/components/new-magnetic.ts';
 import { InPlaceSealer } from '../in-place-sealer.ts';
@@ -42,6 +43,7 @@ export function simPlatform(context: MemberContext, place: SimPlace): Platform {
     random: ground.random,
     disk: diskOf(context),
     rangeLimits: SMALL_RANGES,
+    bulkLimits: SMALL_LOADS,
     // The members share one process, so none has a resident size of its own.
     memoryBudget: new MemoryBudget({
       limitBytes: Number.POSITIVE_INFINITY,
@@ -130,6 +132,7 @@ function objectWriter(context: MemberContext, memory: MemoryStore): ObjectWriter
       checkRoom(context, staging);
       return result;
     },
+    spill: (job) => context.process.hear(time.during(() => sealer.spill(job))),
     async run(statement) {
       const [[rows] = []] = await time.during(() => readRows(engine, statement));
       return Number(rows);

@@ -17,7 +17,7 @@ import { BODY_BYTES_PER_TURN } from '../../../base/limits/requests.ts';
 import { systemClock } from '../../../host/clock.ts';
 import { nextTurn } from '../../../host/timers.ts';
 import { errorResponse } from '../../../http/respond.ts';
-import type { LoadedRows, LoadTarget } from '../../../jobs/api.ts';
+import type { LoadedRows, LoadTarget, StreamProgress } from '../../../jobs/api.ts';
 import { RequestIdentities, type RequestIdentity } from '../../common/request-identities.ts';
 import type { Handler, Needs, RequestContext } from '../operation.ts';
 import { NAME } from '../shapes/names.ts';
@@ -52,7 +52,11 @@ export interface BatchEncoding<Header> {
   /** The member of the response that identifies a rejected row. */
   readonly position: 'Line' | 'Row';
   readonly readHeader: (line: Uint8Array) => Header;
-  readonly load: (header: Header, batch: GivenBatch) => Promise<LoadedRows>;
+  /** Resolves with undefined if a stream holds the batch. */
+  readonly load: (
+    header: Header,
+    batch: GivenBatch,
+  ) => Promise<LoadedRows | StreamProgress | undefined>;
 }
 
 const LINE_FEED = 0x0a;
@@ -110,8 +114,8 @@ export function loadBatches<Header extends BatchHeader>(
             return { accountId, database, table: entry, fencingTokens, origin, isKnownOrigin };
           },
         });
-        rejectedMax -= loaded.rejected.length;
-        outcomes.push(await outcomeOf(loaded, encoding.position));
+        rejectedMax -= loaded?.rejected.length ?? 0;
+        outcomes.push(loaded ? await outcomeOf(loaded, encoding.position) : '{"Held":true}');
       } catch (error) {
         if (failsRequest(error, header, accountId)) throw error;
         outcomes.push(errorResponse(error).body);
@@ -136,10 +140,8 @@ function endOfHeader(body: Uint8Array, at: number): number {
   );
 }
 
-async function outcomeOf(
-  { stored, repeated, empty, rejected }: LoadedRows,
-  member: string,
-): Promise<string> {
+async function outcomeOf(loaded: LoadedRows | StreamProgress, member: string): Promise<string> {
+  const { repeated, rejected } = loaded;
   const slices: string[] = [];
   for (let from = 0; from < rejected.length; from += REJECTED_PER_TURN) {
     if (from > 0) await nextTurn();
@@ -147,6 +149,9 @@ async function outcomeOf(
     const rows = slice.map(({ position, reason }) => ({ [member]: position, Reason: reason }));
     slices.push(JSON.stringify(rows).slice(1, -1));
   }
-  const counts = `"Stored":${stored},"Repeated":${repeated},"Empty":${empty}`;
+  const counts =
+    'done' in loaded
+      ? `"Done":${loaded.done},"Repeated":${repeated},"IsBusy":${loaded.isBusy}`
+      : `"Stored":${loaded.stored},"Repeated":${repeated},"Empty":${loaded.empty}`;
   return `{${counts},"Rejected":[${slices.join(',')}]}`;
 }

@@ -23,13 +23,19 @@ import { STRUCTURE, ThriftReader } from '../thrift-reader.ts';
 import { decompressPage } from './codecs.ts';
 import { crc32 } from './crc32.ts';
 import { decimalScale } from './decimals.ts';
-import { denseDoubles, type PageValues } from './dense-doubles.ts';
+import {
+  type DictionaryPage,
+  type FlatVector,
+  flatVector,
+  type PageValues,
+} from './flat-vector.ts';
 import {
   bitWidth,
   checkLevels,
   checkRuns,
   checkValues,
   countDefined,
+  levelsOf,
   pageTooLarge,
   readerOf,
 } from './page-values.ts';
@@ -47,7 +53,7 @@ export async function readChunk(
   file: StoredFile,
   chunk: ColumnChunk,
   parsers: ParquetParsers,
-): Promise<DecodedArray> {
+): Promise<DecodedArray | FlatVector> {
   const { metadata, schemaPath, rows } = chunk;
   const from = Number(metadata.dictionary_page_offset || metadata.data_page_offset);
   const length = Number(metadata.total_compressed_size);
@@ -56,8 +62,9 @@ export async function readChunk(
   const { decompressed, end, pages, dictionary } = new CheckedPages(bytes, chunk);
   const { element } = schemaPath.at(-1)!;
   const isTopLevel = schemaPath.length === 2 && element.repetition_type !== 'REPEATED';
-  const doubles = isTopLevel && metadata.type === 'DOUBLE' && denseDoubles(pages, dictionary);
-  if (doubles && doubles.length >= rows) return doubles;
+  const vector =
+    isTopLevel && element.type === metadata.type && flatVector(element, pages, dictionary);
+  if (vector && vector.cells.length >= 2 * rows) return vector;
   // Top-level decimals are read unscaled, and formatted by decimals.ts.
   const isDecimal = isTopLevel && decimalScale(element) !== undefined;
   const { converted_type: _, ...unscaled } = element;
@@ -85,7 +92,7 @@ class CheckedPages {
   /** The contents of the pages, by the offsets of their compressed bytes. */
   readonly decompressed = new Map<number, Uint8Array>();
   readonly pages: PageValues[] = [];
-  dictionary: DataView = new DataView(new ArrayBuffer(0));
+  dictionary: DictionaryPage = { view: new DataView(new ArrayBuffer(0)), count: 0 };
   /** The offset after the last page. */
   readonly end: number;
   readonly #metadata: ColumnMetaData;
@@ -120,8 +127,11 @@ class CheckedPages {
     const { data_page_header: version1, data_page_header_v2: version2 } = header;
     if (type === 'DICTIONARY_PAGE' && dictionary) {
       const bitsPerValue = this.#metadata.type === 'BOOLEAN' ? 1 : 8;
-      this.dictionary = readerOf(this.#decompress(body, length)).view;
-      count(dictionary.num_values, (this.dictionary.byteLength * 8) / bitsPerValue);
+      const { view } = readerOf(this.#decompress(body, length));
+      this.dictionary = {
+        view,
+        count: count(dictionary.num_values, (view.byteLength * 8) / bitsPerValue),
+      };
     } else if (type === 'DATA_PAGE' && version1) this.#checkVersion1(version1, body, length);
     else if (type === 'DATA_PAGE_V2' && version2) this.#checkVersion2(version2, body, length);
     else throw damagedHeader('has an unsupported type');
@@ -135,12 +145,18 @@ class CheckedPages {
     const values = this.#take(header.num_values);
     const page = this.#decompress(body, length);
     const definitions = readerOf(page, checkLevels(readerOf(page), this.#repetitionMax, values));
-    this.#addValues(values, readerOf(page, checkLevels(definitions, this.#definitionMax, values)), {
-      encoding: header.encoding,
-      isBoolean: this.#metadata.type === 'BOOLEAN',
-      count: values,
-      defined: () => countDefined(definitions, this.#definitionMax, values),
-    });
+    const levels = () =>
+      levelsOf({ ...definitions, offset: definitions.offset + 4 }, this.#definitionMax, values);
+    this.#addValues(
+      { count: values, levels },
+      readerOf(page, checkLevels(definitions, this.#definitionMax, values)),
+      {
+        encoding: header.encoding,
+        isBoolean: this.#metadata.type === 'BOOLEAN',
+        count: values,
+        defined: () => countDefined(definitions, this.#definitionMax, values),
+      },
+    );
   }
 
   /** In version 2, the levels are not compressed, and the header has their lengths. */
@@ -160,8 +176,10 @@ class CheckedPages {
     }
     const rest = body.subarray(this.#definitionMax > 0 ? levelsEnd : definitionsAt);
     const isCompressed = header.is_compressed !== false && length !== levelsEnd;
+    const levels = () =>
+      levelsOf(readerOf(body.subarray(0, levelsEnd), definitionsAt), this.#definitionMax, values);
     this.#addValues(
-      values,
+      { count: values, levels },
       readerOf(isCompressed ? this.#decompress(rest, length - levelsEnd) : rest),
       {
         encoding: header.encoding,
@@ -172,10 +190,12 @@ class CheckedPages {
     );
   }
 
-  #addValues(count: number, ...[reader, values]: Parameters<typeof checkValues>): void {
+  #addValues(
+    rows: Pick<PageValues, 'count' | 'levels'>,
+    ...[reader, values]: Parameters<typeof checkValues>
+  ): void {
     checkValues(reader, values);
-    const { encoding, defined } = values;
-    this.pages.push({ ...reader, encoding, count, hasNulls: () => defined() < count });
+    this.pages.push({ ...reader, ...rows, encoding: values.encoding });
   }
 
   #take(values: number): number {

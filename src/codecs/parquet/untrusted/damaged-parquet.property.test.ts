@@ -10,6 +10,7 @@ import { afterAll, expect, test } from 'vitest';
 import { damagedCopies, errorOf } from '../../../../test/support/inputs/damaged-files.ts';
 import { storeOf } from '../../../../test/support/inputs/packed-files.ts';
 import { withEngine } from '../../../cli/transfer/local-engine.ts';
+import { rowsOfGroups } from '../../../import/read/column-groups.ts';
 import { openParquet } from '../../../import/read/parquet-reader.ts';
 import { decompressPage } from './codecs.ts';
 import { checkRuns, readerOf } from './page-values.ts';
@@ -49,9 +50,9 @@ function writtenByHyparquet(): Uint8Array {
 }
 
 async function cellsOf(bytes: Uint8Array): Promise<readonly (readonly (string | null)[])[]> {
-  const { rows } = await openParquet(await storeOf(bytes).open('a.parquet'));
+  const { groups } = await openParquet(await storeOf(bytes).open('a.parquet'));
   const cells = [];
-  for await (const batch of rows) cells.push(...batch.map((row) => row.cells));
+  for await (const batch of rowsOfGroups(groups)) cells.push(...batch.map((row) => row.cells));
   return cells;
 }
 

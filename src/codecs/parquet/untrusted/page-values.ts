@@ -52,13 +52,23 @@ export function countDefined(
   levelMax: number,
   count: number,
 ): number {
-  if (levelMax === 0) return count;
-  const run = { view, offset: offset + 4 };
-  if (count > 0 && readVarInt(run) === 2 * count && view.getUint8(run.offset) === levelMax)
-    return count;
-  const levels = new Int32Array(count);
-  readRleBitPackedHybrid({ view, offset }, bitWidth(levelMax), levels);
-  return levels.reduce((sum, level) => sum + Number(level === levelMax), 0);
+  const levels = levelsOf({ view, offset: offset + 4 }, levelMax, count);
+  return levels?.reduce((sum, level) => sum + Number(level === levelMax), 0) ?? count;
+}
+
+/** Decodes checked levels. Returns undefined if they are one run of the highest level. */
+export function levelsOf(
+  { view, offset }: DataReader,
+  levelMax: number,
+  count: number,
+): Uint8Array | undefined {
+  if (levelMax === 0 || count === 0) return undefined;
+  const run = { view, offset };
+  if (readVarInt(run) === 2 * count && view.getUint8(run.offset) === levelMax) return undefined;
+  const levels = new Uint8Array(count);
+  readRleBitPackedHybrid({ view, offset }, bitWidth(levelMax), levels, view.byteLength - offset);
+  if (levels.some((level) => level > levelMax)) throw new RangeError('a level is too high');
+  return levels;
 }
 
 interface Values {

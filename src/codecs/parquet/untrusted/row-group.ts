@@ -4,6 +4,7 @@ import { assembleNested } from 'hyparquet/src/assemble.js';
 import { DEFAULT_PARSERS } from 'hyparquet/src/convert.js';
 import type { StoredFile } from '../../../base/bytes/bytes.ts';
 import { readChunk } from './column-chunk.ts';
+import type { FlatVector } from './flat-vector.ts';
 
 const DAY_NANOS = 86_400_000_000_000n;
 /** A byte-order mark at the start of a value belongs to the value. */
@@ -67,18 +68,18 @@ export async function readRowGroup(
   schema: SchemaTree,
   group: RowGroup,
   binary: ReadonlySet<string> = new Set(),
-): Promise<readonly DecodedArray[]> {
+): Promise<readonly (DecodedArray | FlatVector)[]> {
   const rows = Number(group.num_rows);
   const chunks = new Map<string, ColumnMetaData>();
   for (const { file_path: otherFile, meta_data: metadata } of group.columns) {
     if (otherFile) throw new Error('its columns are stored in other files');
     if (metadata) chunks.set(JSON.stringify(metadata.path_in_schema), metadata);
   }
-  const columns: DecodedArray[] = [];
+  const columns: (DecodedArray | FlatVector)[] = [];
   for (const column of schema.children) {
     const { name } = column.element;
     try {
-      const leaves = new Map<string, DecodedArray>();
+      const leaves = new Map<string, DecodedArray | FlatVector>();
       for (const schemaPath of leafPaths([schema, column])) {
         const { path } = schemaPath.at(-1)!;
         const metadata = chunks.get(JSON.stringify(path));
@@ -86,7 +87,9 @@ export async function readRowGroup(
         const own = binary.has(name) && isUntyped(schemaPath) ? binaryParsers : parsers;
         leaves.set(path.join('.'), await readChunk(file, { metadata, schemaPath, rows }, own));
       }
-      if (column.children.length > 0) assembleNested(leaves, column, parsers);
+      // Only a top-level column can be a vector.
+      if (column.children.length > 0)
+        assembleNested(leaves as Map<string, DecodedArray>, column, parsers);
       const values = leaves.get(name);
       if (values === undefined) throw new Error('its nested values are damaged');
       columns.push(values);

@@ -78,29 +78,28 @@ export class QueryEngine {
 
   /** Returns a function whose SQL takes turns with the queries of the account. */
   sqlOverFiles(
-    sender: Parameters<StatementPages['rowsOfPlan']>[1],
+    sender: Parameters<StatementPages['pagesOfPlan']>[1],
     signal: AbortSignal,
   ): ExecuteSql {
     return async (text, kinds) => {
       const types = kinds.map((kind) => ({ kind }));
       const batches: (readonly ResultRow[])[] = [];
-      for await (const rows of this.rowsOverFiles(text, types, sender, signal)) batches.push(rows);
+      const request = { ...VALUES_PAGE, hasLongRows: true };
+      for await (const page of this.pagesOverFiles({ text, types }, sender, signal, request))
+        batches.push(valuesOf(page));
       return batches.flat();
     };
   }
 
-  /** Like sqlOverFiles(), for a result of any size, whose rows it yields in batches. */
-  rowsOverFiles(
-    text: string,
-    types: readonly SqlType[],
-    sender: Parameters<StatementPages['rowsOfPlan']>[1],
+  /** Like sqlOverFiles(), for a result of any size, whose pages it yields. */
+  pagesOverFiles(
+    { text, types }: { readonly text: string; readonly types: readonly SqlType[] },
+    sender: Parameters<StatementPages['pagesOfPlan']>[1],
     signal: AbortSignal,
-  ): AsyncGenerator<readonly ResultRow[]> {
-    return this.pages.rowsOfPlan(
-      { root: { kind: 'sql', text, inputs: [] }, types },
-      sender,
-      signal,
-    );
+    request: PageRequest,
+  ): AsyncGenerator<Uint8Array> {
+    const plan = { root: { kind: 'sql', text, inputs: [] }, types } as const;
+    return this.pages.pagesOfPlan(plan, sender, signal, request);
   }
 
   /** Converts a failure to the error that a client gets, and logs the reason of an internal one. */

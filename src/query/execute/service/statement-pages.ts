@@ -33,7 +33,6 @@ import { TileDictionaries } from '../../../scan/api.ts';
 import { writeSpooled } from '../../lower/api.ts';
 import { afterExchanges, exchangesOf, type PhysicalPlan } from '../../physical/physical-plan.ts';
 import { fitsInPlace } from '../../physical/placement.ts';
-import { type ResultRow, valuesOf } from '../../results/encoding/typed-values.ts';
 import { FetchedPages } from '../../results/fetched-pages.ts';
 import { FixedPages } from '../../results/fixed-pages.ts';
 import { SparePages } from '../../results/page-buffer.ts';
@@ -128,12 +127,13 @@ export class StatementPages {
     return this.#retriedRowsOf(prepared, running);
   }
 
-  /** Runs a plan that reads no table in a query worker, and yields its rows in batches. */
-  async *rowsOfPlan(
+  /** Runs a plan that reads no table in a query worker, and yields its pages. */
+  async *pagesOfPlan(
     physical: PhysicalPlan,
     sender: Pick<StatementRequest, 'queueMsMax'> & Pick<Caller, 'accountId'>,
     signal: AbortSignal,
-  ): AsyncGenerator<readonly ResultRow[]> {
+    request: PageRequest,
+  ): AsyncGenerator<Uint8Array> {
     const queueing = queueingOf({ ...sender, caller: sender });
     const run = this.#inWorkerPool({ physical, release: () => {}, pinObject: undefined }, queueing);
     const cancel = (): void => run.cancel();
@@ -142,10 +142,9 @@ export class StatementPages {
     try {
       while (!isLast) {
         if (signal.aborted) throw new RunFailure('cancelled', 'cancelled');
-        const request = { ...VALUES_PAGE, hasLongRows: true };
         const page = assertDefined(await run.page(request), 'a page of SQL');
         isLast = page.last;
-        yield valuesOf(page.rows);
+        yield page.rows;
       }
     } finally {
       signal.removeEventListener('abort', cancel);

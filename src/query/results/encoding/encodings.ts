@@ -5,6 +5,7 @@
  *                ┌─► timestream            the elements of `Rows` in a Query response
  *   vectors ─────┼─► trino, trino-millis   the elements of `data` in a Trino response
  *                ├─► arrow, parquet        record batches, or a row group
+ *                ├─► a RecordLayout        a column batch, for INSERT
  *                └─► values                JavaScript values, for callers in this process
  */
 import { assertDefined } from '../../../base/assert.ts';
@@ -13,6 +14,7 @@ import type { ResultColumn } from '../../analyse/types.ts';
 import { ARROW_BATCHES } from './arrow/arrow-stream.ts';
 import type { Encoder } from './encoder.ts';
 import { PARQUET_ROW_GROUPS } from './parquet-pages.ts';
+import { type RecordLayout, recordEncoder } from './record-pages.ts';
 import { TIMESTREAM_JSON } from './timestream-json.ts';
 import { trinoJson } from './trino-json.ts';
 import { TYPED_VALUES } from './typed-values.ts';
@@ -33,8 +35,8 @@ const ENCODERS: Readonly<Record<PageEncoding, Encoder>> = {
   values: TYPED_VALUES,
 };
 
-export function encoderOf(encoding: PageEncoding = DEFAULT_ENCODING): Encoder {
-  return ENCODERS[encoding];
+export function encoderOf(encoding: PageEncoding | RecordLayout = DEFAULT_ENCODING): Encoder {
+  return typeof encoding === 'string' ? ENCODERS[encoding] : recordEncoder(encoding);
 }
 
 export function pageBytesMax(encoding: PageEncoding | undefined): number {

@@ -1,0 +1,97 @@
+/**
+ * Sends an import to its server. A large one is a stream, which the server writes directly to the
+ * magnetic store. A small one, or one for a server without streams, is sent batch by batch.
+ */
+import { BULK_BYTES_MIN, BULK_ROWS_MIN } from '../../base/limits/bulk.ts';
+import { sumOf } from '../../base/numbers/arithmetic.ts';
+import type { FileStore } from '../read/file-store.ts';
+import type { Batch, ImportPosition } from './batch.ts';
+import { type BatchSource, importBatches } from './batches.ts';
+import type { SenderOptions } from './row-sender.ts';
+import { RowStream, StreamEnded } from './row-stream.ts';
+import { type DoneRows, type WriteOptions, writeBatches } from './write-batches.ts';
+
+export interface SendOptions extends WriteOptions {
+  /** Absent if the service is known to have no streams. */
+  readonly streams?: SenderOptions | undefined;
+  /** Names the streams of this run, and of no other. */
+  readonly name: string;
+  /** The rows from which an import counts as large. */
+  readonly rowsMin?: number;
+}
+
+/** A load balancer may send each request to another member, which ends every stream at once. */
+const FRUITLESS_STREAMS_MAX = 3;
+
+export async function sendImport(store: FileStore, source: BatchSource, options: SendOptions) {
+  const { streams, signal, rowsMin = BULK_ROWS_MIN } = options;
+  let from: ImportPosition = source.from ?? { file: 0, rows: 0 };
+  /** Rows that an ended stream may have stored. They do not count as repeated when they are sent again. */
+  let unreported = 0;
+  const onDone = (rows: DoneRows): void => {
+    const own = Math.min(unreported, rows.repeated);
+    unreported -= Math.min(unreported, rows.stored + rows.repeated + rows.rejected.length);
+    from = rows.place;
+    options.onDone({ ...rows, stored: rows.stored + own, repeated: rows.repeated - own });
+  };
+  const readAgain = (start: ImportPosition) =>
+    importBatches(store, { ...source, from: start, table: undefined, onBytes: () => {} });
+  for (let fruitless = 0, streamCount = 0; ; ) {
+    const start = from;
+    const { isLarge, batches } = await lookAhead(
+      importBatches(store, { ...source, from }),
+      rowsMin,
+    );
+    const mayStream = streams !== undefined && isLarge && fruitless < FRUITLESS_STREAMS_MAX;
+    const stream =
+      mayStream &&
+      new RowStream({
+        sender: streams,
+        name: `${options.name}_${++streamCount}`,
+        from,
+        readAgain,
+        signal,
+        onDone,
+      });
+    if (!stream || !(await stream.open()))
+      return await writeBatches(batches, { ...options, onDone });
+    try {
+      return await stream.send(batches);
+    } catch (error) {
+      if (!(error instanceof StreamEnded)) throw error;
+      if (signal.aborted) return;
+      // The server has waited for room for as long as a client would.
+      if (error.cause.name === 'ThrottlingException') throw error.cause;
+      unreported = Math.max(unreported, error.unreported);
+      fruitless = from === start ? fruitless + 1 : 0;
+    }
+  }
+}
+
+/** Reads batches until it is known whether the import is large. The result yields all of them. */
+async function lookAhead(all: AsyncGenerator<Batch>, rowsMin: number) {
+  const first: Batch[] = [];
+  let [rows, bytes] = [0, 0];
+  let failure: { readonly error: unknown } | undefined;
+  try {
+    while (rows < rowsMin && bytes < BULK_BYTES_MIN) {
+      const { value: batch, done } = await all.next();
+      if (done) break;
+      first.push(batch);
+      rows += batch.records;
+      bytes += sumOf(batch.columns, (each) => each.bytes.length);
+    }
+  } catch (error) {
+    failure = { error };
+  }
+  async function* batches(): AsyncGenerator<Batch> {
+    try {
+      for (let batch = first.shift(); batch !== undefined; batch = first.shift()) yield batch;
+      if (failure !== undefined) throw failure.error;
+      yield* all;
+    } finally {
+      await all.return(undefined);
+    }
+  }
+  return { isLarge: rows >= rowsMin || bytes >= BULK_BYTES_MIN, batches: batches() };
+}

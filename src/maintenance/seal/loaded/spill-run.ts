@@ -1,0 +1,105 @@
+/**
+ * Sorts rows of a load by series and writes them to a local file. An object of a large fleet takes a
+ * range of series from each of many such files, so they have small blocks.
+ */
+import { BULK_SPILLED_BLOCK_ROWS } from '../../../base/limits/bulk.ts';
+import { larger, smaller } from '../../../base/numbers/arithmetic.ts';
+import { ALL_TIMES } from '../../../base/types.ts';
+import {
+  encodeBatch,
+  encodeColumn,
+  SeriesList,
+  type ValueType,
+} from '../../../codecs/columns/api.ts';
+import { nodeDisk } from '../../../host/files/node-disk.ts';
+import { newJobMemory } from '../column-buffer.ts';
+import {
+  alignedBytes,
+  NO_COLUMN,
+  type SpilledBlock,
+  type SpillJob,
+  type SpillResult,
+} from './load-protocol.ts';
+import { readBlocks } from './read-blocks.ts';
+import { SortedRows } from './sorted-rows.ts';
+
+interface Piece {
+  readonly from: number;
+  readonly until: number;
+  readonly columnIds: number[];
+  readonly columns: (readonly Uint8Array[])[];
+}
+
+/** Blocks that are written with one call. */
+const BLOCKS_PER_WRITE = 32;
+
+/** The file is not durable, and the caller removes it even after a failure. */
+export async function spillRun(job: SpillJob, memory = newJobMemory()): Promise<SpillResult> {
+  memory.rows.clear();
+  memory.columns.clear();
+  const rows = new SortedRows(job, await readBlocks(nodeDisk, job.blocks), ALL_TIMES, memory.rows);
+  const seriesIds = new Int32Array(rows.rows);
+  for (const [run, id] of rows.runSeries.entries())
+    seriesIds.fill(id, rows.runStarts[run], rows.runStarts[run + 1]);
+  const ordinals = rows.ordinals();
+  const minTime = job.blocks.map((block) => block.minTime).reduce(smaller);
+  const maxTime = job.blocks.map((block) => block.maxTime).reduce(larger);
+  const blocks: SpilledBlock[] = [];
+  const pending: Uint8Array[] = [];
+  const pieces = encodedPieces(rows);
+  const file = await nodeDisk.open(job.path, 'create');
+  try {
+    let [offset, written] = [0, 0];
+    for (const { from, until, columnIds, columns } of pieces) {
+      // A batch needs a series, although the ids take its place.
+      const series = new SeriesList();
+      series.close();
+      const times = rows.times.subarray(2 * from, 2 * until);
+      const seriesIndexes = new Uint16Array(until - from);
+      const batch = encodeBatch({ series, seriesIndexes, times, columns });
+      const bytes = 8 * (until - from) + batch.length;
+      for (const { buffer } of [seriesIds, ordinals])
+        pending.push(new Uint8Array(buffer, 4 * from, 4 * (until - from)));
+      pending.push(batch, new Uint8Array(alignedBytes(bytes) - bytes));
+      const ends = { firstSeries: seriesIds[from]!, lastSeries: seriesIds[until - 1]! };
+      const place = { holder: job.path, offset, bytes, rows: until - from };
+      blocks.push({ ...place, ...ends, columnIds, minTime, maxTime });
+      offset += alignedBytes(bytes);
+      if (blocks.length % BLOCKS_PER_WRITE > 0 && until < rows.rows) continue;
+      await file.write(pending.splice(0), written);
+      written = offset;
+    }
+  } finally {
+    await file.close();
+  }
+  return { blocks, ranks: rows.ranks };
+}
+
+function encodedPieces(rows: SortedRows): readonly Piece[] {
+  const pieces: Piece[] = [];
+  for (let from = 0; from < rows.rows; from += BULK_SPILLED_BLOCK_ROWS) {
+    const until = Math.min(rows.rows, from + BULK_SPILLED_BLOCK_ROWS);
+    pieces.push({ from, until, columnIds: [], columns: [] });
+  }
+  for (const [columnId, { name, type }] of columnsOf(rows)) {
+    const { cells, hasValue, utf8Of: textOf } = rows.column(columnId)!;
+    for (const { from, until, columnIds, columns } of pieces) {
+      const own = {
+        cells: cells.slice(2 * from, 2 * until),
+        hasValue: hasValue?.slice(from, until),
+      };
+      const encoded = encodeColumn({ name, type, textOf, ...own });
+      if (encoded.length === 0) continue;
+      columnIds.push(columnId);
+      columns.push(encoded);
+    }
+  }
+  return pieces;
+}
+
+function columnsOf({ blocks }: SortedRows): ReadonlyMap<number, { name: string; type: ValueType }> {
+  const columns = blocks.flatMap(({ block, reader }) =>
+    reader.columns.map((column, at) => [block.columnIds[at]!, column] as const),
+  );
+  return new Map(columns.filter(([id]) => id !== NO_COLUMN));
+}
