@@ -14,6 +14,7 @@ export const LIMIT_MODULES = [
   'buckets',
   'formats',
   'batch-load',
+  'bulk',
   'query',
   'promql',
   'unload',

@@ -59,6 +59,11 @@ export const METRIC_MODULES = [
     make: (m, registry) => m.transactionMetrics(registry, () => 0),
   },
   {
+    module: 'bulk/metrics',
+    title: 'Bulk loads',
+    make: (m, registry) => m.bulkRowCounter(registry),
+  },
+  {
     module: 'views/metrics',
     title: 'Materialized views',
     make: (m, registry) => m.viewMetrics(registry, () => ({ views: 0, waitedMs: 0 })),

@@ -1,6 +1,6 @@
 /**
- * One load: a sequence of column batches for one table, from an import, a batch load or a statement.
- * It chooses the path of each batch, and collects the rows of a large load in windows.
+ * One load: a sequence of column batches for one table, from an import, a batch load or a
+ * statement. It chooses the path of each batch, and collects the rows of a large load in windows.
  *
  * Rows are stored as if they were written one after the other. An outcome is known only when the
  * window of its row has been committed, so outcomes are reported by callbacks.

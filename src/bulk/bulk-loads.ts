@@ -3,7 +3,7 @@
  * loads are running. The threads have a low priority, and are separate from the one that seals the
  * memory store, so that live writes never wait for a load.
  */
-import { Counter } from 'prom-client';
+import type { Counter } from 'prom-client';
 import {
   BULK_IDLE_MS,
   BULK_LOADS_AT_ONCE_MAX,
@@ -17,6 +17,7 @@ import type { MemoryConsumers } from '../host/memory/memory-budget.ts';
 import type { Registry } from '../host/metrics/metrics.ts';
 import { BatchSeries } from '../ingest/api.ts';
 import type { BulkDeps, LoadSealer } from './load-context.ts';
+import { bulkRowCounter } from './metrics.ts';
 
 export interface BulkLimits {
   readonly threads: number;
@@ -82,12 +83,7 @@ export class BulkLoads {
       spill: (job) => this.#run((sealer) => sealer.spill(job)),
       stop: () => this.stop(),
     };
-    this.#rows = new Counter({
-      name: 'tessera_bulk_load_rows_total',
-      help: 'Valid rows of large loads: written as objects, repeated in stored objects, or left_over for the memory store.',
-      labelNames: ['outcome'],
-      registers: options.registry ? [options.registry] : [],
-    });
+    this.#rows = bulkRowCounter(options.registry);
     options.memoryBudget?.add({ name: 'bulk_loads', bytes: () => this.#memoryBytes });
   }
 

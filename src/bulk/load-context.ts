@@ -7,7 +7,13 @@ import type { Logger } from '../host/logger.ts';
 import type { Timers } from '../host/timers.ts';
 import type { Ingest, WriteSettings } from '../ingest/api.ts';
 import type { MagneticStore } from '../magnetic/api.ts';
-import type { ReachCrashPoint, Sealer, ThreadSealer, TileScheduler } from '../maintenance/api.ts';
+import type {
+  ReachCrashPoint,
+  RemoteCompaction,
+  Sealer,
+  ThreadSealer,
+  TileScheduler,
+} from '../maintenance/api.ts';
 import type { MemoryStore } from '../memory/api.ts';
 
 export type LoadSealer = Sealer & Pick<ThreadSealer, 'spill'>;
@@ -18,6 +24,8 @@ export interface BulkDeps {
   readonly memory: Pick<MemoryStore, 'extentOf'>;
   readonly ingest: Pick<Ingest, 'lockedLoads' | 'numberRows' | 'countLoaded'>;
   readonly scheduler: Pick<TileScheduler, 'between'>;
+  /** Present in a cluster, whose idle workers write objects in place of this process. */
+  readonly remote?: Pick<RemoteCompaction, 'runLoad'> | undefined;
   /** Whether this process seals the hot rows of the tile. */
   readonly isOwned: (tile: TileId) => boolean;
   /** Resolves when all members know what this one has committed. */

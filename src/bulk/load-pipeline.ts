@@ -1,6 +1,6 @@
 /**
- * Writes the windows of one load while it receives further rows. Parts are drafted side by side, but
- * committed in order, because the earlier of two rows with one key wins:
+ * Writes the windows of one load while it receives further rows. Parts are drafted side by side,
+ * but committed in order, because the earlier of two rows with one key wins:
  *
  *     part 1   ── draft ──►── commit ─ left-over rows ─►
  *     part 2     ── draft ──►                           ── commit ─ left-over rows ─►

@@ -1,7 +1,7 @@
 /**
  * A window: the rows of a load that are sorted together. It is usually one run, which becomes one
- * object. The objects of a large fleet would then have only a few rows of each series, and would have
- * to be re-tiled. Its window therefore grows to many runs, which wait on the local disk:
+ * object. The objects of a large fleet would then have only a few rows of each series, and would
+ * have to be re-tiled. Its window therefore grows to many runs, which wait on the local disk:
  *
  *                 series key ──►
  *     run 1   ├─────┬─────┬─────┬─────┤      each run is sorted by series, and each part

@@ -2,9 +2,9 @@
  * Stores one part of a load as objects, one tile at a time:
  *
  *     draft    write the rows whose keys none of the tile's objects has
- *     commit   seal the tile's hot rows ─► compare with the objects that are new ─► one record
- *                        ▲                         │ one has a key of the part      │ hot rows again
- *                        └──────── draft again ◄───┘ ◄──────────────────────────────┘
+ *     commit   seal the tile's hot rows ─► compare with new objects ─► one record
+ *                      ▲                     │ one has a key             │ hot rows again
+ *                      └─── draft again ◄────┘ ◄─────────────────────────┘
  *
  * The record is that of a seal. It is decided on a state in which the tile has no generation, and
  * only objects that the rows were compared with. So no two objects share a key, and every write is
@@ -32,6 +32,7 @@ import {
   type LoadOutcome,
   planLoad,
   retireObjects,
+  type SealJob,
   targetTile,
   writeObjects,
 } from '../maintenance/api.ts';
@@ -317,12 +318,29 @@ export class PartWriter {
       context.magnetic,
       context.objectRowsMax,
     );
-    let written: Pick<Draft, 'added' | 'outcome'> | undefined;
+    let written: Pick<Draft, 'added' | 'outcome'> | undefined =
+      rowsMin === NO_OBJECTS ? undefined : await this.#runInWorker(job, objects);
+    if (written !== undefined) return written;
     const points = ['load: written', 'load: put'] as const;
     await writeObjects(context, { table, objects, held, job }, points, ({ added }, result) => {
       written = { added, outcome: result!.loaded! };
     });
     return written!;
+  }
+
+  /** Resolves with undefined if this process has to run the job. */
+  async #runInWorker(job: SealJob, objects: readonly TileObject[]) {
+    const { remote, files: disk, signal, reached } = this.#context;
+    const { window, count: rows } = this.#part;
+    const request = { table: window.table.id, objects, job };
+    const response = await remote?.runLoad(request, { rows, disk, signal });
+    if (response === undefined) return undefined;
+    const { added, loaded: outcome } = response;
+    reached('load: put');
+    if (outcome !== undefined) return { added, outcome };
+    // A worker of an earlier release has taken the job for a compaction.
+    retireObjects(this.#context, added);
+    return undefined;
   }
 
   /** Returns the keys of the objects whose rows are neither deleted nor possibly locked. */

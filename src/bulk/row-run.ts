@@ -1,6 +1,6 @@
 /**
- * A run: about as many rows of a load as one object holds, in shared memory and in the order of their
- * arrival (maintenance/seal/loaded/load-protocol.ts).
+ * A run: about as many rows of a load as one object holds, in shared memory and in the order of
+ * their arrival (maintenance/seal/loaded/load-protocol.ts).
  */
 import { larger, smaller } from '../base/numbers/arithmetic.ts';
 import { compareInt64 } from '../base/numbers/int64.ts';
@@ -56,8 +56,8 @@ export class RowRun {
   }
 
   /**
-   * Returns the row of the batch before which this run ends, if it gets the rows from `from` on. The
-   * objects of rows in time order then do not overlap.
+   * Returns the row of the batch before which this run ends, if it gets the rows from `from` on.
+   * The objects of rows in time order then do not overlap.
    */
   endIn({ view, timesAt, rows }: ColumnReader, from: number, rowsMax: number): number {
     const timeOf = (row: number) => view.getBigInt64(timesAt + 8 * row, true);

@@ -34,6 +34,9 @@ process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true';
 const NO_KEY: AccessKey = { accessKeyId: 'none', secretAccessKey: 'none' };
 const DEFAULT_URL = 'http://127.0.0.1:8453';
 export const REAL_SERVICE = 'aws';
+const NO_METADATA = 'AWS_EC2_METADATA_DISABLED';
+const noMetadataAsGiven = process.env[NO_METADATA];
+let needsInstanceRole = false;
 
 export interface ServerAddress {
   readonly url: string;
@@ -124,7 +127,7 @@ function withScheme(endpoint: string, found: RunningServer | undefined): string 
  * The address in the variable; undefined as well when the SDK would ignore the variable and go to
  * the real service.
  */
-function endpointVariable(name: string): string | undefined {
+export function endpointVariable(name: string): string | undefined {
   if (process.env['AWS_IGNORE_CONFIGURED_ENDPOINT_URLS']?.toLowerCase() === 'true')
     return undefined;
   return process.env[name] || undefined;
@@ -141,13 +144,20 @@ export function regionInUse(): string {
   return process.env['AWS_REGION'] ?? process.env['AWS_DEFAULT_REGION'] ?? 'us-east-1';
 }
 
+/** Lets SDK clients use the role of an EC2 instance again, unless the user has forbidden it. */
+export function allowInstanceRole(): void {
+  needsInstanceRole = true;
+  if (noMetadataAsGiven === undefined) delete process.env[NO_METADATA];
+  else process.env[NO_METADATA] = noMetadataAsGiven;
+}
+
 /** Throws InvalidCredentials. */
 function settings(server: ServerAddress) {
   const { url, isDiscovered, running, dataDir } = server;
   const region = regionInUse();
   if (url === REAL_SERVICE) return { region };
   // Instance credentials are only valid for AWS, and looking them up elsewhere takes seconds.
-  process.env['AWS_EC2_METADATA_DISABLED'] = 'true';
+  if (!needsInstanceRole) process.env[NO_METADATA] = 'true';
   const httpsAgent = agentFor(server);
   const key = running ? (running.accessKey ?? NO_KEY) : keyInDirectory(dataDir);
   return {

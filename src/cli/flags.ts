@@ -103,6 +103,7 @@ export interface ImportFlags extends EndpointFlags {
   readonly appendOnly?: boolean;
   readonly futureWindow?: string;
   readonly dryRun?: boolean;
+  readonly s3Endpoint?: string;
   readonly format?: FileKind;
   readonly encoding?: string;
   readonly separator?: string;

@@ -27,6 +27,7 @@ export function addImport(program: Command): void {
         '  --time Datum --timezone Europe/Berlin --dimensions site,line=7 --measures count:bigint',
         'tessera import ./loggers --database plant --table sensors --file-dimension logger',
         'curl … | tessera import - --database plant --table sensors',
+        'tessera import s3://uploads/2024/ --database plant --table sensors',
         'tessera import ./sensors-export',
         'tessera import --undo K3JQ7WZ2MA5T --table plant.sensors',
       ),
@@ -66,6 +67,10 @@ function withDatabase<F extends Pick<ImportFlags, 'database' | 'table'>>(flags: 
 /** Adds the flags that control parsing and column mapping. */
 function addReading(files: Command): void {
   files
+    .option(
+      '--s3-endpoint <url>',
+      "store of s3:// inputs, or aws [default: the server's own bucket of that name, else Amazon S3]",
+    )
     .addOption(choice('--format <format>', 'file format', FILE_KINDS).default(undefined, DETECTED))
     .option('--encoding <name>', `character encoding, e.g. windows-1252 [default: ${DETECTED}]`)
     .option('--separator <text>', `CSV field delimiter: a character, or tab [default: ${DETECTED}]`)

@@ -27,7 +27,7 @@ export {
 } from './loads/column-records.ts';
 export { LoadStopped } from './loads/load-stopped.ts';
 export { type LoadWriterOptions, loadWriter } from './loads/load-writer.ts';
-export { MeasureShapes, ShapeNode } from './loads/measure-shapes.ts';
+export { MeasureShapes } from './loads/measure-shapes.ts';
 export type { TypedRecord } from './loads/typed-records.ts';
 export { addRecord, RecentSeries } from './loads/typed-records.ts';
 export { invalidValue, readValue } from './read-value.ts';

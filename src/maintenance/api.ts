@@ -35,4 +35,5 @@ export {
   sharedInts,
   valueAt,
 } from './seal/loaded/series-keys.ts';
+export type { SealJob } from './seal/seal-protocol.ts';
 export { type Sealer, ThreadSealer } from './seal/sealer.ts';

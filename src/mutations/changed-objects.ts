@@ -97,6 +97,12 @@ export class ChangedObjects {
     return [...groups.values()].flatMap((group) => this.#fitting(group));
   }
 
+  /** Returns how many large objects may be in progress. One is searched while another is written. */
+  largeAtOnce(inputs: readonly StepInput[]): number {
+    const pinned = inputs.flatMap(({ object, others, newer }) => [object, ...others, ...newer]);
+    return this.#options.magnetic.fits(pinned) ? 2 : 1;
+  }
+
   /** Halves a group until the disk cache has room for each part. */
   #fitting(group: readonly StepObject[]): readonly (readonly StepObject[])[] {
     if (group.length === 1 || this.#options.magnetic.fits(group.map(({ object }) => object)))

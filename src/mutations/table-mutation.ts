@@ -232,19 +232,20 @@ export class TableMutation {
         this.#steps.noteSearch(group[at]!, matches);
     }
     const small = pending.inputs.filter(({ object }) => isSmall(object));
-    await this.#computeAll(small, held);
+    await this.#computeAll(small, held, MUTATION_OBJECTS_AT_ONCE_MAX);
     // The snapshot delays garbage collection, so a round ends after a few large objects.
     let rows = 0;
-    for (const input of pending.inputs.filter(({ object }) => !isSmall(object))) {
-      if (rows >= MUTATION_ROUND_ROWS_MAX) break;
-      await this.#computeAll([input], held);
-      rows += input.object.rows;
-    }
+    const large = pending.inputs.filter(({ object }) => {
+      if (isSmall(object) || rows >= MUTATION_ROUND_ROWS_MAX) return false;
+      rows += object.rows;
+      return true;
+    });
+    await this.#computeAll(large, held, this.#objects.largeAtOnce(large));
     return sizeOf(pending) > 0;
   }
 
-  /** A small object mostly waits for threads and for the store, so several are changed at once. */
-  async #computeAll(inputs: readonly StepInput[], held: ObjectHold): Promise<void> {
+  /** An object mostly waits for threads and for the store, so several are changed at once. */
+  async #computeAll(inputs: readonly StepInput[], held: ObjectHold, atOnce: number): Promise<void> {
     const waiting = inputs.toReversed();
     const work = async (): Promise<void> => {
       try {
@@ -257,7 +258,7 @@ export class TableMutation {
         waiting.length = 0;
       }
     };
-    await allEnded(Array.from({ length: MUTATION_OBJECTS_AT_ONCE_MAX }, work));
+    await allEnded(Array.from({ length: atOnce }, work));
   }
 
   /** Ignores a failure if other work has replaced an object, whose rows may be different now. */

@@ -1,6 +1,6 @@
 /**
- * The rows that a transaction appends to one table. They take the path of all writes or that of bulk
- * loads, but carry the transaction's id, which hides and locks them until it ends
+ * The rows that a transaction appends to one table. They take the path of all writes or that of
+ * bulk loads, but carry the transaction's id, which hides and locks them until it ends
  * (docs/decisions/0052-snapshots-hide-uncommitted-rows.md).
  */
 

@@ -105,7 +105,8 @@ test.each(runs)(
     let [direct, last] = [0, undefined as SimLoad | undefined];
     for (let round = 0; round < ROUNDS; round++) {
       const written = source.batch(wishes).map((record) => ({ ...record, version: 1n }));
-      // A write is compared with hot rows at once, but with sealed ones only later. These lose to none.
+      // A write is compared with hot rows at once, but with sealed ones only later. These lose to
+      // none.
       const fresh = written.filter((record) => !stored.some(({ time }) => time === record.time));
       if (fresh.length > 0) await onBoth(({ world }) => senderOf(world)('rows', fresh));
       stored.push(...fresh);

@@ -6,6 +6,7 @@
 import type { CallerOf } from '../../access/api.ts';
 import type { ShardId, TableId } from '../../base/brand.ts';
 import { ServiceError } from '../../base/errors.ts';
+import { REMOTE_LOAD_BYTES_MAX } from '../../base/limits/bulk.ts';
 import { SENT_ROWS_BYTES_MAX } from '../../base/limits/cluster.ts';
 import { LOG_ENTRY_BYTES_MAX } from '../../base/limits/substrate.ts';
 import {
@@ -85,13 +86,13 @@ export interface WorkerHandlers extends Pick<MemberHandlers, 'readFragments'> {
 
 /** The only routes that a worker has (cluster/cluster-readers.ts). */
 export function workerRoutes(handlers: WorkerHandlers, token: string): readonly BufferedRoute[] {
-  return [
-    fragmentsRoute(handlers, token),
-    route(token, MEMBER_COMPACTION_PATH, async (body, { query }, signal) => {
-      checkVersion(query.get('format'), String(FRAGMENT_FORMAT));
-      return await readPage(opened(handlers.compact)(body, signal()), signal());
-    }),
-  ];
+  const compaction = route(token, MEMBER_COMPACTION_PATH, async (body, { query }, signal) => {
+    checkVersion(query.get('format'), String(FRAGMENT_FORMAT));
+    return await readPage(opened(handlers.compact)(body, signal()), signal());
+  });
+  // Besides the rows of a load, a request has the entries of the objects that they overlap.
+  const bodyBytesMax = 2 * REMOTE_LOAD_BYTES_MAX;
+  return [fragmentsRoute(handlers, token), { ...compaction, bodyBytesMax }];
 }
 
 function fragmentsRoute(handlers: WorkerHandlers, token: string): BufferedRoute {

@@ -26,3 +26,5 @@ export const S3_CHUNK_LINE_BYTES_MAX = 1024;
 export const BUCKET_SILENCE_MS_MAX = 60_000;
 /** Attempts to resume an interrupted download from the store without receiving a byte. */
 export const BUCKET_READ_TRIES_MAX = 5;
+/** Files that one `tessera import` reads from buckets. @public */
+export const IMPORT_BUCKET_FILES_MAX = 100_000;

@@ -27,6 +27,8 @@ export const BULK_IDLE_MS = 2000;
 export const BULK_WINDOW_OBJECTS_MAX = 256;
 /** Rows in a block of a file with such rows. An object reads whole blocks of each file. */
 export const BULK_SPILLED_BLOCK_ROWS = 2048;
+/** Size of the rows of one object that a member sends to a worker. It writes larger ones itself. */
+export const REMOTE_LOAD_BYTES_MAX = 128 * 1024 * 1024;
 /** Attempts to add objects to a tile that others write to. Its rows then use the memory store. */
 export const BULK_COMMIT_TRIES_MAX = 6;
 /** Longest time for which a request of a LoadColumns stream waits for the server to catch up. */

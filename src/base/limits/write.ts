@@ -64,7 +64,7 @@ export const RECOVERY_AT_START_MS_MAX = 10_000;
 /** Objects that a mutation takes from one state of the catalog, and searches with one query. */
 export const MUTATION_ROUND_OBJECTS_MAX = 512;
 /** Rows of large objects after which it takes the next state, which is a few seconds of work. */
-export const MUTATION_ROUND_ROWS_MAX = 2_000_000;
+export const MUTATION_ROUND_ROWS_MAX = 8_000_000;
 /**
  * An object with at most this many rows and bytes takes less time to read than a query takes to
  * start. A mutation searches such objects together, and changes several of them at once.

@@ -15,7 +15,7 @@ import { EXIT } from '../exit.ts';
 import { writeOut } from '../write-out.ts';
 import { type DryRunTarget, entryOf, readStoredRows } from './dry-run-target.ts';
 import type { ImportPlan } from './import-state.ts';
-import { localFiles } from './local-files.ts';
+import type { InputFiles } from './input-files.ts';
 import { rowsText } from './progress.ts';
 import { printErrors } from './rejected-rows.ts';
 import { type ComparedRow, SeenRows } from './seen-rows.ts';
@@ -26,7 +26,11 @@ type BuiltRecord = Awaited<ReturnType<typeof recordsOf>>[number];
 const PRINTED_MAX = 5;
 const CONFLICT = 'Another row has the same time, dimensions and measure name, but other values.';
 
-export async function dryRun(plan: ImportPlan, target: DryRunTarget): Promise<number> {
+export async function dryRun(
+  inputs: InputFiles,
+  plan: ImportPlan,
+  target: DryRunTarget,
+): Promise<number> {
   const [seen, stored] = [new SeenRows(), new SeenRows()];
   const addStored = (row: ComparedRow): void => {
     stored.add(row);
@@ -35,12 +39,13 @@ export async function dryRun(plan: ImportPlan, target: DryRunTarget): Promise<nu
   const { kind } = target;
   const outcomeOf = (record: BuiltRecord, row: ComparedRow) =>
     kind.appendsRow({ hasDimensions: record.Dimensions.length > 0 }) ? 'new' : seen.add(row);
-  const times = !kind.keepsEqualRows && target.shape?.measures.length && (await timeRangeOf(plan));
+  const times =
+    !kind.keepsEqualRows && target.shape?.measures.length && (await timeRangeOf(inputs, plan));
   const hasAllStored = !times || (await readStoredRows(target, times, addStored));
   const check = ruleCheckOf(target);
   const errors: RejectedRow[] = [];
   const counts = { new: 0, equal: 0, conflict: 0, invalid: 0, empty: 0, stored: 0 };
-  for await (const batch of importBatches(localFiles, plan)) {
+  for await (const batch of importBatches(inputs, plan)) {
     errors.push(...batch.faults.slice(0, PRINTED_MAX - errors.length));
     counts.invalid += batch.faults.length;
     counts.empty += batch.empty;
@@ -113,9 +118,12 @@ function ruleCheckOf(target: DryRunTarget) {
   };
 }
 
-async function timeRangeOf(plan: ImportPlan): Promise<readonly [bigint, bigint] | undefined> {
+async function timeRangeOf(
+  inputs: InputFiles,
+  plan: ImportPlan,
+): Promise<readonly [bigint, bigint] | undefined> {
   let range: readonly [bigint, bigint] | undefined;
-  for await (const { columns } of importBatches(localFiles, plan)) {
+  for await (const { columns } of importBatches(inputs, plan)) {
     for (const { bytes } of columns) {
       const { view, timesAt, rows } = await ColumnReader.open(bytes);
       for (let row = 0; row < rows; row++) {

@@ -2,8 +2,7 @@
  * The export manifest, `tessera-export.json`: the columns, the table settings, and the completed
  * time slices. It lets an import run without flags, and an interrupted export resume.
  */
-import { existsSync, readFileSync, statSync } from 'node:fs';
-import { basename, dirname, join, resolve } from 'node:path';
+import { basename, dirname, resolve } from 'node:path';
 import type {
   MagneticStoreWriteProperties,
   RetentionProperties,
@@ -15,6 +14,8 @@ import type { FileKind, Mapping } from '../../import/api.ts';
 import type { TableName } from '../demo/write.ts';
 import { CommandError, EXIT } from '../exit.ts';
 import type { ExportKind } from '../flags.ts';
+import { childOf, type InputFiles } from './input-files.ts';
+import { localFiles } from './local-files.ts';
 import { markersDirectory, type TableMetrics } from './table-metrics.ts';
 
 export interface ExportedFile {
@@ -54,21 +55,22 @@ export interface ExportManifest {
   readonly files: readonly ExportedFile[];
 }
 
-const NAME = 'tessera-export.json';
+export const MANIFEST_NAME = 'tessera-export.json';
 const FILE_MODE = 0o644;
 
 export function manifestPath(directory: string): string {
-  return join(directory, NAME);
+  return childOf(directory, MANIFEST_NAME);
 }
 
 export function saveManifest(directory: string, manifest: ExportManifest): void {
   replaceFile(manifestPath(directory), `${JSON.stringify(manifest, null, 1)}\n`, FILE_MODE);
 }
 
-export function readManifest(directory: string): ExportManifest | undefined {
+export function readManifest(directory: string, inputs = localFiles): ExportManifest | undefined {
   const path = manifestPath(directory);
-  if (!existsSync(path)) return undefined;
-  const manifest = JSON.parse(readFileSync(path, 'utf8')) as ExportManifest;
+  const text = inputs.manifestText(path);
+  if (text === undefined) return undefined;
+  const manifest = JSON.parse(text) as ExportManifest;
   if (manifest.version === 1) return manifest;
   throw new CommandError(EXIT.failed, `${path} was written by a newer version of this program.`);
 }
@@ -78,10 +80,6 @@ export type ImportableManifest = ExportManifest & { readonly kind: FileKind };
 export interface ExportedFiles {
   readonly paths: readonly string[];
   readonly manifest: ImportableManifest | undefined;
-}
-
-export function isDirectory(path: string): boolean {
-  return statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
 }
 
 /** Replaces a list of all files of an export, such as `DIR/*`, with its directory. */
@@ -108,19 +106,19 @@ export function withWholeExports(paths: readonly string[]): readonly string[] {
  * Expands export directories to their files, and returns the manifest that all files share, if any.
  * Other directories are returned unchanged.
  */
-export function findExported(paths: readonly string[]): ExportedFiles {
+export function findExported(inputs: InputFiles, paths: readonly string[]): ExportedFiles {
   const manifests = new Set<ExportManifest | undefined>();
   const known = new Map<string, ExportManifest | undefined>();
   const manifestOf = (directory: string) => {
-    if (!known.has(directory)) known.set(directory, readManifest(directory));
+    if (!known.has(directory)) known.set(directory, readManifest(directory, inputs));
     return known.get(directory);
   };
   const files = paths.flatMap((path) => {
-    if (!isDirectory(path)) {
+    if (inputs.kindOf(path) !== 'directory') {
       const manifest = manifestOf(dirname(path));
       const isPart = manifest?.files.some(({ name }) => name === basename(path)) === true;
       manifests.add(isPart ? manifest : undefined);
-      return basename(path) === NAME ? [] : [path];
+      return basename(path) === MANIFEST_NAME ? [] : [path];
     }
     const manifest = manifestOf(path);
     if (manifest === undefined) {
@@ -132,7 +130,7 @@ export function findExported(paths: readonly string[]): ExportedFiles {
       throw new CommandError(EXIT.failed, message);
     }
     manifests.add(manifest);
-    return manifest.files.filter(({ rows }) => rows !== 0).map(({ name }) => join(path, name));
+    return manifest.files.filter(({ rows }) => rows !== 0).map(({ name }) => childOf(path, name));
   });
   const [first] = [...manifests].map((manifest) => manifest && importable(manifest));
   return { paths: files, manifest: manifests.size === 1 ? first : undefined };

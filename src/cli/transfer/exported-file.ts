@@ -1,9 +1,9 @@
 /** Opens a file of an export, which is read as it was written. */
-import type { SourceFile } from '../../import/send/api.ts';
+import { type FileStore, openTable, type SourceFile } from '../../import/send/api.ts';
 import type { ImportableManifest } from './export-manifest.ts';
-import { openPlain } from './local-files.ts';
 
 export async function exportedFile(
+  store: FileStore,
   path: string,
   manifest: ImportableManifest,
 ): Promise<SourceFile> {
@@ -12,6 +12,6 @@ export async function exportedFile(
     .filter(([, { type }]) => type === 'timestamp')
     .map(([name]) => name);
   const layout = { separator: ',', quote: '"', columns, headerLine: 1, isExact: true };
-  const file = await openPlain(path, { kind, encoding: 'utf-8', columns, unit: 'ns' });
+  const file = await openTable(store, { path }, { kind, encoding: 'utf-8', columns, unit: 'ns' });
   return { ...file, times, ...(kind === 'csv' && { layout }) };
 }

@@ -5,9 +5,10 @@
 import { dirname } from 'node:path';
 import { markersOf } from '../../base/rows/metric-names.ts';
 import { CommandError, EXIT } from '../exit.ts';
-import { findExported, isDirectory, readManifest } from './export-manifest.ts';
+import { findExported, readManifest } from './export-manifest.ts';
 import { exportedFile } from './exported-file.ts';
 import { type ImportState, NOTHING_DONE, saveImportState } from './import-state.ts';
+import type { InputFiles } from './input-files.ts';
 import { type RunOptions, runImport } from './run-import.ts';
 import { markersDirectory, writeMetrics } from './table-metrics.ts';
 
@@ -18,8 +19,8 @@ export async function importMetrics(
   options: RunOptions,
 ): Promise<number> {
   let code: number = EXIT.ok;
-  for (const directory of new Set(paths.flatMap(exportsOf))) {
-    const metrics = readManifest(directory)?.table?.metrics;
+  for (const directory of new Set(paths.flatMap((path) => exportsOf(options.inputs, path)))) {
+    const metrics = readManifest(directory, options.inputs)?.table?.metrics;
     if (metrics === undefined) continue;
     saveImportState(options.progressFile, state);
     const markers = markersDirectory(directory);
@@ -38,17 +39,17 @@ export async function importMetrics(
   return code;
 }
 
-function exportsOf(path: string): readonly string[] {
-  if (isDirectory(path)) return [path];
-  return findExported([path]).manifest === undefined ? [] : [dirname(path)];
+function exportsOf(inputs: InputFiles, path: string): readonly string[] {
+  if (inputs.kindOf(path) === 'directory') return [path];
+  return findExported(inputs, [path]).manifest === undefined ? [] : [dirname(path)];
 }
 
 async function importMarkers(directory: string, state: ImportState, options: RunOptions) {
-  const { target, progressFile, rejectedFile } = options;
-  const { paths, manifest } = findExported([directory]);
+  const { inputs, target, progressFile, rejectedFile } = options;
+  const { paths, manifest } = findExported(inputs, [directory]);
   if (manifest === undefined)
     throw new CommandError(EXIT.failed, `${directory} is missing; run \`export\` again first.`);
-  const files = await Promise.all(paths.map((each) => exportedFile(each, manifest)));
+  const files = await Promise.all(paths.map((each) => exportedFile(inputs, each, manifest)));
   return await runImport(
     { ...state, ...NOTHING_DONE, files, mapping: manifest.mapping },
     {

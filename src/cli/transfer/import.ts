@@ -23,14 +23,10 @@ import type { TableName } from '../demo/write.ts';
 import { CommandError, EXIT, exitWith } from '../exit.ts';
 import { explainFailure } from '../explain-failure.ts';
 import type { ImportFlags } from '../flags.ts';
+import { openInputs } from './bucket-inputs.ts';
 import { printIgnored } from './describe-layout.ts';
 import type { DryRunTarget } from './dry-run-target.ts';
-import {
-  findExported,
-  type ImportableManifest,
-  isDirectory,
-  withWholeExports,
-} from './export-manifest.ts';
+import { findExported, type ImportableManifest, withWholeExports } from './export-manifest.ts';
 import { exportedFile } from './exported-file.ts';
 import { CONNECTIONS_MAX, sourceHints, usage, wholeNumber } from './import-flags.ts';
 import { importMetrics } from './import-metrics.ts';
@@ -41,9 +37,9 @@ import {
   progressFileOf,
   readImportState,
 } from './import-state.ts';
+import type { InputFiles } from './input-files.ts';
 import { retypeLeftovers, withLeftovers } from './leftover-columns.ts';
-import { openFile } from './local-files.ts';
-import { openDirectory, withInput } from './named-files.ts';
+import { openDirectory, openFile, withInput } from './named-files.ts';
 import { explicitMapping, planOf } from './plan-import.ts';
 import { runImport } from './run-import.ts';
 import {
@@ -79,16 +75,17 @@ export async function storeFiles(
 ): Promise<number> {
   const connections = wholeNumber('--connections', flags.connections, CONNECTIONS_MAX);
   if (flags.futureWindow !== undefined) futureHoursOf(flags.futureWindow);
-  const paths = withWholeExports(named);
-  const { paths: found, manifest } = findExported(paths);
+  const { inputs, paths } = await openInputs(withWholeExports(named), flags, server);
+  const { paths: found, manifest } = findExported(inputs, paths);
   const target = targetOf(flags, manifest);
-  const opened = await openAll(found, flags, manifest);
+  const opened = await openAll(inputs, found, flags, manifest);
   if (flags.dryRun) {
     // It loads the write path of the server, which an import does not need.
     const { dryRun } = await import('./dry-run.ts');
     const found = await dryRunTarget(flags, target, manifest);
     return await dryRun(
-      await planOf(opened, { flags, target, manifest, shape: found.shape }),
+      inputs,
+      await planOf(opened, { inputs, flags, target, manifest, shape: found.shape }),
       found,
     );
   }
@@ -116,6 +113,7 @@ export async function storeFiles(
       connections: undefined,
       data: undefined,
       endpoint: undefined,
+      s3Endpoint: undefined,
     },
     mapping: explicitMapping(flags, manifest),
   });
@@ -123,6 +121,7 @@ export async function storeFiles(
   const kept = existing && readImportState(progressFile, jobOf(existing.CreationTime));
   const state = kept ?? (await begin());
   const options = {
+    inputs,
     client,
     target,
     query: server.url === 'aws' ? undefined : run,
@@ -138,7 +137,7 @@ export async function storeFiles(
     const shape = existing && (await shapeOf(flags, target));
     if ((flags.appendOnly || shape?.kind.keepsEqualRows) && versionOf(flags) !== undefined)
       throw usage('an append-only table replaces no rows; omit --replace and --record-version');
-    const plan = await planOf(opened, { flags, target, manifest, shape });
+    const plan = await planOf(opened, { inputs, flags, target, manifest, shape });
     // The real service knows no order of columns.
     const mapping = server.url === 'aws' ? undefined : plan.mapping;
     if (shape && mapping)
@@ -159,6 +158,7 @@ export async function storeFiles(
 }
 
 async function openAll(
+  inputs: InputFiles,
   paths: readonly string[],
   flags: ImportFlags,
   manifest: ImportableManifest | undefined,
@@ -167,9 +167,10 @@ async function openAll(
   const opened: SourceFile[] = [];
   const ignored: IgnoredInput[] = [];
   for (const path of paths) {
-    if (manifest !== undefined) opened.push(await exportedFile(path, manifest));
-    else if (isDirectory(path)) opened.push(...(await filesOfDirectory(path, hints, ignored)));
-    else opened.push(...(await openFile(path, hints, ignored)));
+    if (manifest !== undefined) opened.push(await exportedFile(inputs, path, manifest));
+    else if (inputs.kindOf(path) === 'directory')
+      opened.push(...(await filesOfDirectory(inputs, path, hints, ignored)));
+    else opened.push(...(await openFile(inputs, path, hints, ignored)));
     printIgnored(ignored.splice(0));
   }
   const { fileDimension } = flags;
@@ -279,13 +280,14 @@ async function shapeOf(flags: ImportFlags, target: TableName): Promise<TableShap
 
 /** Opens the UNLOAD results in a directory, or else all its data files. */
 async function filesOfDirectory(
+  inputs: InputFiles,
   directory: string,
   hints: SourceHints,
   ignored: IgnoredInput[],
 ): Promise<readonly SourceFile[]> {
-  const unloaded = await openUnloaded(directory, ignored);
+  const unloaded = await openUnloaded(inputs, directory, ignored);
   if (unloaded !== undefined) return unloaded;
-  const opened = await openDirectory(directory, hints, ignored);
+  const opened = await openDirectory(inputs, directory, hints, ignored);
   if (opened.length > 0) return opened;
   printIgnored(ignored);
   throw usage(`${directory} has no files with rows, such as .csv, .json or .parquet`);

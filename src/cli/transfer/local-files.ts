@@ -1,21 +1,38 @@
-/** The local file system as a FileStore for imports. */
+/** The local file system as the input of an import. */
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { open, stat } from 'node:fs/promises';
-import { dirname } from 'node:path';
+import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
-import type { IgnoredInput } from '../../import/api.ts';
-import {
-  FileError,
-  type FileStore,
-  openSources,
-  openTable,
-  type SourceFile,
-  type SourceHints,
-} from '../../import/send/api.ts';
+import { FileError } from '../../import/send/api.ts';
+import { byName, type InputEntry, type InputFiles } from './input-files.ts';
 
 const CHUNK_BYTES = 256 * 1024;
 
-export const localFiles: FileStore = {
+export const localFiles: InputFiles = {
+  kindOf(path) {
+    try {
+      const stats = statSync(path);
+      return stats.isFile() ? 'file' : stats.isDirectory() ? 'directory' : 'other';
+    } catch {
+      // Opening the file reports the cause.
+      return undefined;
+    }
+  },
+
+  entriesOf(directory) {
+    const entries = readdirSync(directory, { withFileTypes: true }).map((entry): InputEntry => {
+      const [{ name }, path] = [entry, join(directory, entry.name)];
+      // Links to directories are not followed, because they may form a cycle.
+      if (entry.isDirectory()) return { name, path, kind: 'directory', bytes: 0 };
+      const stats = statSync(path, { throwIfNoEntry: false });
+      return { name, path, kind: stats?.isFile() ? 'file' : 'other', bytes: stats?.size ?? 0 };
+    });
+    return entries.sort(byName);
+  },
+
+  manifestText: (path) => (existsSync(path) ? readFileSync(path, 'utf8') : undefined),
+
   async open(path) {
     const { size, mtimeMs: modifiedMs } = await stat(path).catch((error) => fail(path, error));
     const read = async (from: number, until: number): Promise<ArrayBuffer> => {
@@ -53,30 +70,4 @@ export const localFiles: FileStore = {
 function fail(path: string, { code }: NodeJS.ErrnoException): never {
   const what = code === 'ENOENT' ? 'does not exist' : `cannot be read: ${code}`;
   throw new FileError(`${path} ${what}.`);
-}
-
-/** Opens the tables of a file. The end of the path may select one within an archive. */
-export async function openFile(
-  argument: string,
-  hints: SourceHints,
-  ignored: IgnoredInput[],
-): Promise<readonly SourceFile[]> {
-  for (let path = dirname(argument); dirname(path) !== path; path = dirname(path)) {
-    const found = await stat(path).catch(() => undefined);
-    if (found?.isFile()) {
-      return await openSources(
-        localFiles,
-        { path, inner: argument.slice(path.length + 1) },
-        hints,
-        ignored,
-      );
-    }
-    if (found !== undefined) break;
-  }
-  return await openSources(localFiles, { path: argument }, hints, ignored);
-}
-
-/** Opens a file that is no container. It may be compressed with gzip. */
-export async function openPlain(path: string, hints: SourceHints): Promise<SourceFile> {
-  return await openTable(localFiles, { path }, hints);
 }

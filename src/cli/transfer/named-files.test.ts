@@ -4,6 +4,7 @@ import { dirname, join, relative } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { expect, onTestFinished, test } from 'vitest';
 import type { IgnoredInput } from '../../import/api.ts';
+import { localFiles } from './local-files.ts';
 import { openDirectory } from './named-files.ts';
 
 test('every file in a directory is opened or listed as ignored', async () => {
@@ -28,7 +29,7 @@ test('every file in a directory is opened or listed as ignored', async () => {
     writeFileSync(join(directory, name), content);
   }
   const ignored: IgnoredInput[] = [];
-  const opened = await openDirectory(directory, {}, ignored);
+  const opened = await openDirectory(localFiles, directory, {}, ignored);
   expect(opened.map(({ path }) => relative(directory, path))).toEqual(Object.keys(data));
   expect(opened.at(-1)?.fixed).toEqual({ site: 'a' });
   expect(ignored.map(({ location = '' }) => relative(directory, location))).toEqual(

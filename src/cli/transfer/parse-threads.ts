@@ -1,6 +1,6 @@
 /**
- * Surveys and converts the blocks of an import in worker threads. A thread is started only while all others are
- * busy, so an import that waits for its server uses few of them.
+ * Surveys and converts the blocks of an import in worker threads. A thread is started only while
+ * all others are busy, so an import that waits for its server uses few of them.
  */
 import { availableParallelism } from 'node:os';
 import { Worker } from 'node:worker_threads';

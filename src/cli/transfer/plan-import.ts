@@ -18,7 +18,7 @@ import { describeFile, describeMapping, describeQuestion } from './describe-mapp
 import type { ExportManifest } from './export-manifest.ts';
 import { mappingFrom, mappingHints, usage } from './import-flags.ts';
 import type { ImportPlan } from './import-state.ts';
-import { localFiles } from './local-files.ts';
+import type { InputFiles } from './input-files.ts';
 import { ParseThreads } from './parse-threads.ts';
 import { Progress } from './progress.ts';
 import type { TableShape } from './target-table.ts';
@@ -80,17 +80,18 @@ function checkColumns(mapping: Mapping, files: readonly SourceFile[]): void {
 export async function planOf(
   opened: readonly SourceFile[],
   context: {
+    readonly inputs: InputFiles;
     readonly flags: ImportFlags;
     readonly target: TableName;
     readonly manifest: ExportManifest | undefined;
     readonly shape: TableShape | undefined;
   },
 ): Promise<ImportPlan> {
-  const { flags, target, manifest, shape } = context;
+  const { inputs, flags, target, manifest, shape } = context;
   const explicit = explicitMapping(flags, manifest);
   if (flags.key !== undefined || explicit) checkTime(explicit?.time !== undefined, context);
   if (explicit !== undefined) {
-    const { files, ignored } = await scanMappedFiles(localFiles, opened, explicit);
+    const { files, ignored } = await scanMappedFiles(inputs, opened, explicit);
     printLayout(files, ignored);
     checkColumns(explicit, files);
     if (flags.dryRun)
@@ -106,7 +107,7 @@ export async function planOf(
   const onRead = (read: Parameters<Progress['add']>[0]) => progress.add(read);
   const { timezone: zone } = flags;
   const tallies = new ParseThreads();
-  const survey = await surveyFiles(localFiles, opened, { zone, onRead, tallies }).finally(() =>
+  const survey = await surveyFiles(inputs, opened, { zone, onRead, tallies }).finally(() =>
     tallies.close(),
   );
   const { files, profile, rows } = survey;
@@ -128,7 +129,7 @@ export async function planOf(
   if (zone === undefined) checkStatedZones(survey, mapping);
   const mayClash = mapping.time && !flags.appendOnly && !shape?.kind.keepsEqualRows;
   if (mayClash && flags.dimensions === undefined && flags.fileDimension === undefined) {
-    const clash = await findClash(localFiles, files, mapping);
+    const clash = await findClash(inputs, files, mapping);
     if (clash !== undefined) throw usage(clashQuestion(files, clash));
   }
   const nameSource = flags.measureName

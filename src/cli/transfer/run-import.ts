@@ -22,7 +22,7 @@ import {
   removeImportState,
   saveImportState,
 } from './import-state.ts';
-import { localFiles } from './local-files.ts';
+import type { InputFiles } from './input-files.ts';
 import { openSender } from './open-sender.ts';
 import { ParseThreads } from './parse-threads.ts';
 import { durationText, numberText, Progress, rowsText } from './progress.ts';
@@ -38,6 +38,7 @@ const LOST = /record already exists|record version .* is lower/;
 const TYPE_CONFLICT = /^(Measure|Multi-measure attribute) name (.+) already exists with type/;
 
 export interface RunOptions {
+  readonly inputs: InputFiles;
   readonly client: TimestreamWriteClient;
   readonly target: TableName;
   /** Absent for Amazon Timestream. */
@@ -70,7 +71,7 @@ export async function runImport(begun: ImportState, options: RunOptions): Promis
     const source = { files, mapping, table, from, onBytes, parsers };
     const to = { ...target, version: options.version, load: begun.load };
     const { sender, streams } = openSender(client, to, () => done.forgetLoad());
-    await sendImport(localFiles, source, {
+    await sendImport(options.inputs, source, {
       connections,
       signal,
       onDone: (rows) => done.add(rows),

@@ -2,10 +2,10 @@
  * Carries what PromQL needs besides a table's samples through an export. The descriptions of its
  * metrics are in the manifest, and its marker table is a second export in a subdirectory.
  */
-import { join } from 'node:path';
 import type { TimestreamWriteClient } from '@aws-sdk/client-timestream-write';
 import { callOperation } from '../call-operation.ts';
 import type { TableName } from '../demo/write.ts';
+import { childOf } from './input-files.ts';
 
 export interface TableMetrics {
   readonly HasMarkers: boolean;
@@ -16,7 +16,7 @@ export interface TableMetrics {
 const DESCRIPTIONS_PER_REQUEST = 100;
 
 export function markersDirectory(directory: string): string {
-  return join(directory, 'markers');
+  return childOf(directory, 'markers');
 }
 
 export async function readMetrics(

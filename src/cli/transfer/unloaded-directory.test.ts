@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { localFiles } from './local-files.ts';
 import { openUnloaded } from './unloaded-directory.ts';
 
 test('results of several queries are read together only if they have the same columns', async () => {
@@ -14,9 +15,9 @@ test('results of several queries are read together only if they have the same co
   mkdirSync(join(directory, 'results'));
   add('A', 'time', 'site');
   add('B', 'time', 'site');
-  expect(await openUnloaded(directory)).toHaveLength(2);
+  expect(await openUnloaded(localFiles, directory)).toHaveLength(2);
   add('C', 'time', 'room');
-  await expect(openUnloaded(directory)).rejects.toThrow(
+  await expect(openUnloaded(localFiles, directory)).rejects.toThrow(
     /different columns, according to C_metadata.json/,
   );
   rmSync(directory, { recursive: true });

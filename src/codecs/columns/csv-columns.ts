@@ -1,7 +1,7 @@
 /**
- * Converts the fields of CSV rows to the columns of a writer. Plain numbers, repeated times and known
- * series go from bytes to cells without becoming strings. Imports and batch loads accept different
- * spellings, so each supplies a dialect that reads everything else.
+ * Converts the fields of CSV rows to the columns of a writer. Plain numbers, repeated times and
+ * known series go from bytes to cells without becoming strings. Imports and batch loads accept
+ * different spellings, so each supplies a dialect that reads everything else.
  *
  *   columns.beginRow(reader);
  *   columns.addValue(reader, field);                   for each value

@@ -9,8 +9,8 @@
  *   critical   from 92 %         all caches, and garbage of the main thread
  *   sustained  critical for 1 s  the memory store, which seals earlier and throttles writes
  *
- * The share of each component is set in config/memory-plan.ts and enforced by the component. Queries
- * are stopped by query/execute/run/memory-watch.ts, which calls `reclaim()` first.
+ * The share of each component is set in config/memory-plan.ts and enforced by the component.
+ * Queries are stopped by query/execute/run/memory-watch.ts, which calls `reclaim()` first.
  */
 
 import {

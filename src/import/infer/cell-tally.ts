@@ -1,11 +1,11 @@
 /**
- * Counts the cells of a column from their bytes, which is ten times as fast as a ColumnProfile reads
- * strings, and can be done in any thread. It knows only a few plain kinds of cell:
+ * Counts the cells of a column from their bytes, which is ten times as fast as a ColumnProfile
+ * reads strings, and can be done in any thread. It knows only a few plain kinds of cell:
  *
  *     1234    -1234    12.5    1.234    2026-12-18 08:00:00    pump-17
  *
- * All other cells, and the first one of each kind, are handed to the profile as they are. So a tally
- * only ever adds to the counts of what the profile has seen itself.
+ * All other cells, and the first one of each kind, are handed to the profile as they are. So a
+ * tally only ever adds to the counts of what the profile has seen itself.
  */
 
 import { RepeatedField } from '../../base/bytes/byte-ranges.ts';

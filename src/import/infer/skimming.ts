@@ -1,10 +1,10 @@
 /**
- * Makes the survey of large files fast. Once the profile has seen enough rows, those of CSV files are
- * tallied in blocks, and those of Parquet files as vectors (cell-tally.ts).
+ * Makes the survey of large files fast. Once the profile has seen enough rows, those of CSV files
+ * are tallied in blocks, and those of Parquet files as vectors (cell-tally.ts).
  *
  * A Parquet file declares its types, so its values only decide the roles of its columns. Beyond the
- * first rows of an import it is not read at all, unless a column is still empty, or may hold integers
- * that are too large.
+ * first rows of an import it is not read at all, unless a column is still empty, or may hold
+ * integers that are too large.
  */
 import type { SourceFile } from '../detect/source-file.ts';
 import type { SourceVector } from '../read/column-groups.ts';

@@ -1,6 +1,7 @@
 /**
- * Cuts a CSV file into blocks at line breaks, so that several threads can read it. A line break may be
- * inside a quoted value, so a block is known to begin with a row only if the one before ends with one.
+ * Cuts a CSV file into blocks at line breaks, so that several threads can read it. A line break may
+ * be inside a quoted value, so a block is known to begin with a row only if the one before ends
+ * with one.
  */
 import { joined } from '../../base/bytes/bytes.ts';
 import { CsvReader } from '../../codecs/csv/api.ts';

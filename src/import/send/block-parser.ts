@@ -1,6 +1,6 @@
 /**
- * Converts one block of a CSV file to column batches. It declines a block whose rows depend on earlier
- * ones, or are irregular. The rest of that file is then read sequentially.
+ * Converts one block of a CSV file to column batches. It declines a block whose rows depend on
+ * earlier ones, or are irregular. The rest of that file is then read sequentially.
  */
 import { type ColumnBatch, CsvColumns, type EncodedSeries } from '../../codecs/columns/api.ts';
 import type { Mapping } from '../infer/mapping.ts';

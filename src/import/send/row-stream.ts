@@ -1,7 +1,8 @@
 /**
- * Sends the batches of a large import as one LoadColumns stream, which lets the server write objects
- * directly (docs/reference/bulk-load.md#streams). The server reports outcomes long after it has taken
- * a batch. Until then, only the batch's place is kept, and a batch with rejected rows is read again.
+ * Sends the batches of a large import as one LoadColumns stream, which lets the server write
+ * objects directly (docs/reference/bulk-load.md#streams). The server reports outcomes long after it
+ * has taken a batch. Until then, only the batch's place is kept, and a batch with rejected rows is
+ * read again.
  */
 import { assert } from '../../base/assert.ts';
 import { joined } from '../../base/bytes/bytes.ts';

@@ -1,7 +1,8 @@
 /**
- * Converts a Parquet file by column. Times and numbers are copied from its vectors into the batches,
- * and a series is found by the bytes of its cells. Other cells are converted by the RecordBuilder,
- * and so is every row of a slice in which a cell is invalid, because that needs a message.
+ * Converts a Parquet file by column. Times and numbers are copied from its vectors into the
+ * batches, and a series is found by the bytes of its cells. Other cells are converted by the
+ * RecordBuilder, and so is every row of a slice in which a cell is invalid, because that needs a
+ * message.
  */
 import { COLUMN_BATCH_ROWS_MAX } from '../../base/limits/batch-load.ts';
 import { ATTRIBUTES_PER_TABLE_MAX, LABEL_BYTES_MAX } from '../../base/limits/write.ts';
@@ -310,8 +311,8 @@ class SliceConverter {
 }
 
 /**
- * Finds the series of an earlier row with the same key cells. The strings of a dictionary have equal
- * cells, so their bytes need not be read. A row displaces the one with the same hash.
+ * Finds the series of an earlier row with the same key cells. The strings of a dictionary have
+ * equal cells, so their bytes need not be read. A row displaces the one with the same hash.
  */
 class RecentRows {
   readonly #keys: readonly Int32Array[];

@@ -1,7 +1,8 @@
 /**
- * Keeps the account of a batch load task. The bulk writer reports the outcome of a record long after it
- * was read, but a checkpoint may only count what is settled. The ledger therefore divides the files
- * into stretches, and adds a stretch to the totals when all its records are stored or rejected:
+ * Keeps the account of a batch load task. The bulk writer reports the outcome of a record long
+ * after it was read, but a checkpoint may only count what is settled. The ledger therefore divides
+ * the files into stretches, and adds a stretch to the totals when all its records are stored or
+ * rejected:
  *
  *     stretches   ├── settled ──┼── settled ──┼── held ──┼── held ──┼── open ──►
  *                                             ▲ the position and the totals of a checkpoint

@@ -5,9 +5,9 @@
  *     client   open    batches 0 to 9, ask    batches 10 to 19, ask    …    ask as the last
  *     server           held; 0 rows done      held; 50,000 rows done        all rows done
  *
- * A stream exists only in the memory of one process. Rows that are held are not durable, so a client
- * whose stream is gone sends them again. Rows are stored only while the client keeps asking. One that
- * has stopped can therefore undo its import without further rows arriving afterwards.
+ * A stream exists only in the memory of one process. Rows that are held are not durable, so a
+ * client whose stream is gone sends them again. Rows are stored only while the client keeps asking.
+ * One that has stopped can therefore undo its import without further rows arriving afterwards.
  */
 import { ServiceError, validation } from '../../base/errors.ts';
 import { INSERT_RETRY_MS_MAX, LOAD_ROWS_REJECTED_MAX } from '../../base/limits/batch-load.ts';

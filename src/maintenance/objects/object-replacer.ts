@@ -85,7 +85,7 @@ export class ObjectReplacer {
     const written = job && isDeferrable && (await remote?.run({ table: table.id, objects, job }));
     if (written) {
       this.#options.reached(points[1]);
-      return await commit({ added: written.added, displaced: [] }, written);
+      return await commit({ added: written.added, displaced: [] }, { replaced: written.replaced });
     }
     let isCommitted = false;
     await writeObjects(

@@ -1,6 +1,6 @@
 /**
- * Lets workers compact and re-tile objects. The member that owns the tile plans the job and commits
- * its result, exactly as if its own thread had written the objects:
+ * Lets workers compact and re-tile objects, and write those of bulk loads. The member plans the job
+ * and commits its result, exactly as if its own thread had written the objects:
  *
  *     member   holds the inputs ─► job ─┐                          ┌─► commits, or retires them
  *     worker                            └► reads, writes, uploads ─┘
@@ -8,7 +8,9 @@
  * If the response is lost, the new objects are orphans, like those of a member that has crashed.
  */
 import { deserialize, serialize } from 'node:v8';
+import { assertDefined } from '../../base/assert.ts';
 import type { TableId } from '../../base/brand.ts';
+import { REMOTE_LOAD_BYTES_MAX } from '../../base/limits/bulk.ts';
 import {
   COMPACTOR_BACKOFF_MS,
   REMOTE_COMPACTION_MS_MAX,
@@ -16,11 +18,14 @@ import {
 } from '../../base/limits/cluster.ts';
 import { sumOf } from '../../base/numbers/arithmetic.ts';
 import type { Clock } from '../../host/clock.ts';
+import type { Disk } from '../../host/files/disk.ts';
 import type { Logger } from '../../host/logger.ts';
 import type { Timers } from '../../host/timers.ts';
 import type { MemoryStore } from '../../memory/api.ts';
 import { byPreference } from '../../scan/api.ts';
 import type { TileObject } from '../../tiles/api.ts';
+import type { LoadOutcome } from '../seal/loaded/load-protocol.ts';
+import { portableBytes, portableRows, receivedRows } from '../seal/loaded/portable-rows.ts';
 import { SealAbandoned, type SealJob } from '../seal/seal-protocol.ts';
 import { ABANDON_SHARE } from '../seal/sealer.ts';
 import { retireObjects, type WritingDeps, writeObjects } from './write-objects.ts';
@@ -38,6 +43,8 @@ export interface CompactionResponse {
   /** The keys of the inputs that the new objects replace. */
   readonly replaced: readonly string[];
   readonly added: readonly TileObject[];
+  /** Present if the job has rows of a bulk load, unless the worker is too old to know them. */
+  readonly loaded?: LoadOutcome | undefined;
 }
 
 export interface Compactors {
@@ -77,22 +84,54 @@ export class RemoteCompaction {
 
   /** Resolves with undefined if the member has to do it. Throws SealAbandoned. */
   async run(request: CompactionRequest): Promise<CompactionResponse | undefined> {
-    const { compactors, memory, clock, timers, logger } = this.#options;
+    const { memory } = this.#options;
     const { objects, objectRowsMax } = request.job;
     if (sumOf(objects, ({ weight }) => weight) < objectRowsMax * OBJECT_SHARE_MIN) return undefined;
     const [worker] = byPreference(objects[0]!.key, this.idleWorkers);
     if (worker === undefined) return undefined;
+    const wasFull = memory.isFull(ABANDON_SHARE);
+    return await this.#send(
+      worker,
+      async () => request,
+      () => !wasFull && memory.isFull(ABANDON_SHARE),
+    );
+  }
+
+  /** The same for a job with about `rows` rows of a bulk load, whose blocks may be on `disk`. */
+  async runLoad(
+    request: CompactionRequest,
+    { rows, disk, signal }: { rows: number; disk: Disk; signal: AbortSignal },
+  ): Promise<CompactionResponse | undefined> {
+    const { job } = request;
+    const input = assertDefined(job.loaded, 'the rows of a load');
+    const [worker] = this.idleWorkers;
+    const isWorthIt = rows >= job.objectRowsMax * OBJECT_SHARE_MIN;
+    if (worker === undefined || !isWorthIt || portableBytes(input) > REMOTE_LOAD_BYTES_MAX)
+      return undefined;
+    return await this.#send(
+      worker,
+      async () => ({ ...request, job: { ...job, loaded: await portableRows(disk, input) } }),
+      () => signal.aborted,
+    );
+  }
+
+  async #send(
+    worker: string,
+    requestOf: () => Promise<CompactionRequest>,
+    isAbandoned: () => boolean,
+  ): Promise<CompactionResponse | undefined> {
+    const { compactors, clock, timers, logger } = this.#options;
     const ending = new AbortController();
     const untilMs = clock.elapsedMs() + REMOTE_COMPACTION_MS_MAX;
-    const wasFull = memory.isFull(ABANDON_SHARE);
     const stopWatching = timers.every(SHARD_WATCH_MS, () => {
-      if (this.#isStopped || (!wasFull && memory.isFull(ABANDON_SHARE)))
-        ending.abort(new SealAbandoned());
+      if (this.#isStopped || isAbandoned()) ending.abort(new SealAbandoned());
       else if (clock.elapsedMs() > untilMs) ending.abort(new Error('it has taken too long'));
     });
     this.#busy.add(worker);
     try {
-      return deserialize(await compactors.compact(worker, serialize(request), ending.signal));
+      const body = serialize(await requestOf());
+      ending.signal.throwIfAborted();
+      return deserialize(await compactors.compact(worker, body, ending.signal));
     } catch (err) {
       if (ending.signal.reason instanceof SealAbandoned) throw ending.signal.reason;
       this.#failedMs.set(worker, clock.elapsedMs());
@@ -124,6 +163,7 @@ export async function serveCompaction(
     objects: sent.objects.map((each) => ({ ...each, ...readable.get(each.key) })),
     staging: sent.staging.map(() => magnetic.newStagingPath()),
     isDeferrable: false,
+    ...(sent.loaded && { loaded: receivedRows(sent.loaded) }),
   };
   const points = ['compact: written', 'compact: put'] as const;
   const reached = (point: string) => point === points[0] && signal.throwIfAborted();
@@ -135,7 +175,7 @@ export async function serveCompaction(
     { table: { id: table }, objects, held, job },
     points,
     ({ added }, result) => {
-      response = { replaced: result!.replaced, added };
+      response = { replaced: result!.replaced, added, loaded: result!.loaded };
     },
   ).finally(() => held.release());
   if (signal.aborted) retireObjects(deps, response.added);

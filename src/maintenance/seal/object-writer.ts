@@ -3,7 +3,7 @@
  *
  *     slice of rows ─► a few columns ─► engine ─► temporary file ─┐
  *                   ─► the next ones ─► engine ─► temporary file ─┼─► assembleObject
- *     unchanged row group of an existing object ──────────────────┘
+ *     unchanged row group or chunk of an existing object ─────────┘
  *
  * Keys, and the numbers of an object with many series or irregular times, are encoded by
  * writePages() instead of the engine.
@@ -61,6 +61,15 @@ interface ObjectFile {
   readonly series?: number;
 }
 
+/** Consecutive row groups of an existing object, all of whose rows are kept. */
+interface ChangedGroups {
+  /** The output row at which they begin. */
+  readonly from: number;
+  readonly stored: readonly StoredGroup[];
+  /** The ids of the measure columns that have new values. */
+  readonly changed: readonly number[];
+}
+
 export class ObjectWriter {
   readonly #context: SealContext;
   readonly #layout: ObjectLayout;
@@ -115,7 +124,41 @@ export class ObjectWriter {
     });
   }
 
-  async #encodeSlice(slice: Slice, read: ReadSlice): Promise<readonly StoredGroup[]> {
+  /**
+   * Appends row groups of an existing object in which only some columns have changed. Where the
+   * groups keep their bounds, the chunks of all other columns are copied without decoding them.
+   */
+  async addChanged({ from, stored, changed }: ChangedGroups, read: ReadSlice): Promise<void> {
+    const isChanged = ({ holds }: NamedColumn) =>
+      holds.kind === 'measure' && changed.includes(holds.columnId);
+    const byStart = new Map<number, StoredGroup>();
+    let until = from;
+    for (const group of stored) {
+      byStart.set(until, group);
+      until += group.rows;
+    }
+    await forEachSlice(this.#context, { from, until }, async (slice) => {
+      const old = emptyGroups(slice.until - slice.from, this.#groupRows).map(({ rows }, at) => {
+        const group = byStart.get(slice.from + at * this.#groupRows);
+        return group?.rows === rows ? group : undefined;
+      });
+      const keepsBounds = !old.includes(undefined);
+      const layout = keepsBounds ? this.#layout.filter(isChanged) : this.#layout;
+      const groups = await this.#encodeSlice(slice, read, layout);
+      for (const { fieldId } of this.#layout.filter((column) => !layout.includes(column)))
+        for (const [at, { chunks }] of groups.entries()) {
+          const chunk = old[at]!.chunks.get(fieldId);
+          if (chunk !== undefined) chunks.set(fieldId, chunk);
+        }
+      this.#groups.push(...groups);
+    });
+  }
+
+  async #encodeSlice(
+    slice: Slice,
+    read: ReadSlice,
+    layout = this.#layout,
+  ): Promise<readonly StoredGroup[]> {
     const { workspace, pieceBytes } = this.#context;
     const groups = emptyGroups(slice.until - slice.from, this.#groupRows);
     const encode = async (piece: readonly GatheredColumn[]): Promise<void> => {
@@ -129,7 +172,7 @@ export class ObjectWriter {
     // A reader holds at least the distinct strings of all columns of a row group at once.
     let groupStringBytes = 0;
     workspace.clear();
-    for (const column of stringsFirst(this.#layout)) {
+    for (const column of stringsFirst(layout)) {
       const pooledBytes = workspace.strings.usedBytes;
       const buffer = await read(column.holds, slice);
       if (column.holds.kind === 'time' && buffer.rows >= this.#groupRows)

@@ -70,8 +70,8 @@ export interface SealJob {
     readonly staging: readonly (readonly string[])[];
   };
   /**
-   * Also return the decoded form of objects, up to `bytesMax` in total, for the object cache. Absent
-   * if there is no cache.
+   * Also return the decoded form of objects, up to `bytesMax` in total, for the object cache.
+   * Absent if there is no cache.
    */
   readonly decoded?: { readonly table: TableId; readonly bytesMax: number };
 }

@@ -36,6 +36,7 @@ import {
   objectOrder,
   type PinObject,
   rowKeyParts,
+  type StoredGroup,
   seriesStarts,
   storedGroupsOf,
   summariseObject,
@@ -307,28 +308,22 @@ class SealRun {
   }
 
   /**
-   * Rewrites one object in its own order. Row groups without deleted or updated rows are copied, so
-   * a mutation of a few series costs little more than encoding their row groups.
+   * Rewrites one object in its own order. Row groups without deleted or updated rows are copied,
+   * and so are the columns that an UPDATE leaves alone. A mutation thus encodes little that it
+   * keeps.
    */
   async #rewrite(source: ObjectSource, slot: Slot): Promise<void> {
     const rows = await rowsInSpan(source, ALL_TIMES);
     const { mapping } = await mergeRows([rows], sourceOrder([rows]));
     const read = this.#readerOf(mapping);
-    const groups = await storedGroupsOf(nodeDisk, source.path);
+    const stretches = stretchesOf(await storedGroupsOf(nodeDisk, source.path), rows, source);
+    const changed = this.#job.named?.changed ?? [];
     await this.#writeObject(0, { slot, series: source.runStarts.length - 1 }, async (writer) => {
-      let written = 0;
-      let end = 0;
-      for (const group of groups) {
-        const start = end;
-        end += group.rows;
-        const [from, until] = [rowAt(rows, start), rowAt(rows, end)];
-        if (until - from < group.rows || source.isUpdated?.subarray(start, end).includes(1))
-          continue;
-        await writer.addRows({ from: written, until: from }, read);
-        writer.addGroup(group);
-        written = until;
+      for (const { fate, stored, ...range } of stretches) {
+        if (fate === 'thinned') await writer.addRows(range, read);
+        else if (fate === 'updated') await writer.addChanged({ ...range, stored, changed }, read);
+        else for (const group of stored) writer.addGroup(group);
       }
-      await writer.addRows({ from: written, until: mapping.rows }, read);
     });
   }
 
@@ -407,6 +402,34 @@ class SealRun {
     // Only UNDO IMPORT and UNDELETE read these rows, so the entry lists no values.
     this.#displaced.push({ ...withinListedBytes(contents, 0), staged: path, summary: undefined });
   }
+}
+
+/** Consecutive row groups of an object to which the same happens, and their output rows. */
+interface Stretch {
+  readonly fate: 'kept' | 'updated' | 'thinned';
+  readonly stored: StoredGroup[];
+  readonly from: number;
+  until: number;
+}
+
+function stretchesOf(
+  groups: readonly StoredGroup[],
+  rows: SpanRows,
+  { isUpdated }: ObjectSource,
+): readonly Stretch[] {
+  const stretches: Stretch[] = [];
+  let end = 0;
+  for (const group of groups) {
+    const start = end;
+    end += group.rows;
+    const [from, until] = [rowAt(rows, start), rowAt(rows, end)];
+    const hasUpdates = isUpdated?.subarray(start, end).includes(1);
+    const fate = until - from < group.rows ? 'thinned' : hasUpdates ? 'updated' : 'kept';
+    if (stretches.at(-1)?.fate !== fate) stretches.push({ fate, stored: [], from, until });
+    stretches.at(-1)!.stored.push(group);
+    stretches.at(-1)!.until = until;
+  }
+  return stretches;
 }
 
 async function allInSpan(

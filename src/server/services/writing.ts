@@ -77,7 +77,9 @@ export function openWriting(
   const ingest = newIngest(context, storage, { ...stores, losses, failing });
   const forSealers = { ...context, ...stores, memory, spillDir: storage.spillDir };
   const sealer = newSealer(forSealers);
-  const parts = { ...stores, memory, ingest, reports, sealer, failing };
+  const { others: compactors } = rows;
+  const remote = compactors && new RemoteCompaction({ ...context, compactors, memory, timers });
+  const parts = { ...stores, memory, ingest, reports, sealer, failing, remote };
   const scheduler = newTileScheduler(context, storage, parts);
   rows.trustedTime?.announce(() => Number(scheduler.trustedNow() / 1_000_000n));
   limitSeriesCaches();
@@ -209,15 +211,14 @@ function newTileScheduler(
     readonly objectCache: ObjectCache;
     readonly sealer: ObjectWriter;
     readonly failing: FailingTiles;
+    readonly remote: RemoteCompaction | undefined;
   },
 ): TileScheduler {
   const { config, clock, logger, registry } = context;
   const { catalog, memory } = stores;
-  const { others: compactors } = stores.rows;
   const { timers } = context.platform;
   return new TileScheduler({
     ...stores,
-    remote: compactors && new RemoteCompaction({ compactors, memory, clock, timers, logger }),
     ...(!config.inMemory && { keptIn: { disk: context.platform.disk, directory: config.dataDir } }),
     isOwned: (tile) => memory.isOwned(shardOf(tile, catalog.state)),
     settings: tileSettingsOf(context, stores),
@@ -236,6 +237,7 @@ function newBulkLoads(
     readonly disk: DiskUsage;
     readonly ingest: Ingest;
     readonly scheduler: TileScheduler;
+    readonly remote: RemoteCompaction | undefined;
   },
   startSealer: BulkLoadsOptions['startSealer'],
 ): BulkLoads {
@@ -244,6 +246,7 @@ function newBulkLoads(
   const { memory, catalogBarrier } = stores.rows;
   return new BulkLoads({
     ...{ catalog, magnetic, memory, disk, ingest, scheduler, clock, logger, registry, startSealer },
+    remote: stores.remote,
     limits: platform.bulkLimits ?? bulkLimits(config.processBytesMax, config.queryWorkers),
     objectRowsMax: tileSettingsOf(context, stores).objectRowsMax,
     isOwned: (tile) => memory.isOwned(shardOf(tile, catalog.state)),

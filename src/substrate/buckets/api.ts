@@ -20,4 +20,5 @@ export { bytesOf } from './file-bytes.ts';
 export type { FileHeaders, FileMetadata } from './file-metadata.ts';
 export { openS3Buckets } from './open-s3-buckets.ts';
 export { RestrictedBuckets } from './restricted-buckets.ts';
+export type { S3Buckets } from './s3-buckets.ts';
 export type { StagedFile, StagingArea } from './staging-area.ts';

@@ -76,9 +76,30 @@ export class S3Buckets implements Buckets {
     } while (from !== undefined);
   }
 
-  async *read(bucket: string, key: string, range?: ByteRange): AsyncGenerator<Uint8Array> {
+  /**
+   * Asks once whether the store has the bucket, with the permission to list `prefix`. Resolves with
+   * false also if the server at this address has no buckets at all.
+   */
+  async hasBucket(bucket: string, prefix: string): Promise<boolean> {
+    try {
+      const command = new ListObjectsV2Command({ Bucket: bucket, Prefix: prefix, MaxKeys: 1 });
+      await this.#requests.client.send(command);
+      return true;
+    } catch (error) {
+      if (['NoSuchBucket', 'NotImplemented'].includes((error as Error).name)) return false;
+      throw failure(bucket, error);
+    }
+  }
+
+  /** With `version`, which is the file's ETag, the read fails if the file has been replaced. */
+  async *read(
+    bucket: string,
+    key: string,
+    range?: ByteRange,
+    version?: string,
+  ): AsyncGenerator<Uint8Array> {
     let at = range?.from ?? 0;
-    let etag: string | undefined;
+    let etag = version ? `"${version}"` : undefined;
     if (range !== undefined && range.from >= range.until) return;
     for (let tries = 1; ; tries++) {
       const command = new GetObjectCommand({

@@ -15,3 +15,4 @@ export { checkObjectKey } from './objects.ts';
 export { openS3Objects } from './open-s3-objects.ts';
 export { ReadOnlyDirectoryObjects } from './read-only-directory-objects.ts';
 export type { S3Objects } from './s3-objects.ts';
+export type { S3Access } from './s3-requests.ts';

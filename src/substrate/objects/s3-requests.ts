@@ -9,6 +9,7 @@
  * two seconds.
  */
 
+import type { Agent } from 'node:https';
 import { Readable } from 'node:stream';
 import {
   DeleteObjectCommand,
@@ -37,6 +38,10 @@ export interface S3Access {
   readonly credentials:
     | { readonly accessKeyId: string; readonly secretAccessKey: string }
     | undefined;
+  /** Replaces the SDK's agent, for a server whose certificate is known. */
+  readonly httpsAgent?: Agent | undefined;
+  /** Whether the user has asked for Amazon S3, so that endpoints in the environment do not count. */
+  readonly isAmazon?: boolean;
 }
 
 // This disables the SDK's warning about versions of Node, which is meant for developers, not
@@ -144,11 +149,13 @@ export class S3Requests {
   }
 }
 
-function newClient({ endpoint, region, credentials }: S3Access, silenceMs: number): S3Client {
+function newClient(access: S3Access, silenceMs: number): S3Client {
+  const { endpoint, region, credentials, httpsAgent, isAmazon } = access;
   const client = new S3Client({
     region,
     ...(endpoint && { endpoint }),
     ...(credentials && { credentials }),
+    ...(isAmazon && { ignoreConfiguredEndpointUrls: true }),
     // Some stores lack virtual-hosted buckets or do not support the SDK's newer checksums.
     forcePathStyle: true,
     // A user's bucket may be in another Amazon S3 region.
@@ -164,7 +171,7 @@ function newClient({ endpoint, region, credentials }: S3Access, silenceMs: numbe
       connectionTimeout: OBJECT_CONNECT_MS_MAX,
       socketTimeout: silenceMs,
       httpAgent: { maxSockets: OBJECT_CONNECTIONS_MAX },
-      httpsAgent: { maxSockets: OBJECT_CONNECTIONS_MAX },
+      httpsAgent: httpsAgent ?? { maxSockets: OBJECT_CONNECTIONS_MAX },
     },
   });
   return verifyResponses(client);

@@ -264,6 +264,9 @@ test('the sealing thread exchanges every kind of message', async () => {
     await expect(sealer.seal({ ...job, objects }, pinObject)).rejects.toThrow('503 SlowDown');
     expect(released).toEqual([UNFETCHABLE.path]);
     expect(await sealer.run('SELECT 7')).toBe(7);
+    const series = { count: 0, bytes: new Uint8Array(), offsets: new Int32Array(1) };
+    const nothing = { blocks: [], series, ranks: undefined, path: magnetic.newStagingPath() };
+    expect(await sealer.spill(nothing)).toMatchObject({ blocks: [] });
   }
   const job = plan.job(magnetic, 1) as SealJob;
   const compaction = sealer.seal({ ...job, isDeferrable: true, objectRowsMax: 1 });

@@ -1,6 +1,6 @@
 /**
- * Decodes a column of numbers, timestamps or strings into typed arrays. hyparquet would make several
- * arrays and an object for each value, which takes most of the time of reading a file.
+ * Decodes a column of numbers, timestamps or strings into typed arrays. hyparquet would make
+ * several arrays and an object for each value, which takes most of the time of reading a file.
  */
 import type { DataReader, Encoding, SchemaElement } from 'hyparquet';
 import { joined } from '../../../base/bytes/bytes.ts';

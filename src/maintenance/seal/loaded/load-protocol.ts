@@ -16,8 +16,8 @@ export const NO_SERIES = -1;
 export const NO_COLUMN = -1;
 
 export interface RowBlock {
-  /** Shared memory, or the path of a local file. */
-  readonly holder: SharedArrayBuffer | string;
+  /** Memory, which is shared unless it has come from another process, or the path of a file. */
+  readonly holder: ArrayBufferLike | string;
   /** A multiple of four. */
   readonly offset: number;
   readonly bytes: number;

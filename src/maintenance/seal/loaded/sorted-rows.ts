@@ -1,6 +1,6 @@
 /**
- * Sorts the rows of a load by series and time. Only their positions are sorted, by counting the rows
- * of each series. A column is then copied to those positions when it is needed.
+ * Sorts the rows of a load by series and time. Only their positions are sorted, by counting the
+ * rows of each series. A column is then copied to those positions when it is needed.
  */
 import { lowerBound } from '../../../base/numbers/arithmetic.ts';
 import { compareInt64, fromBigInt } from '../../../base/numbers/int64.ts';

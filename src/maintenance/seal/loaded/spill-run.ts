@@ -1,6 +1,6 @@
 /**
- * Sorts rows of a load by series and writes them to a local file. An object of a large fleet takes a
- * range of series from each of many such files, so they have small blocks.
+ * Sorts rows of a load by series and writes them to a local file. An object of a large fleet takes
+ * a range of series from each of many such files, so they have small blocks.
  */
 import { BULK_SPILLED_BLOCK_ROWS } from '../../../base/limits/bulk.ts';
 import { larger, smaller } from '../../../base/numbers/arithmetic.ts';

@@ -1,0 +1,95 @@
+/**
+ * Finds the store of an import's `s3://bucket/prefix` inputs, and lists them. The first match wins:
+ *
+ *   --s3-endpoint, or AWS_ENDPOINT_URL_S3     that store; `aws` is Amazon S3
+ *   the server has a bucket of that name      its built-in buckets, with the key of the server
+ *   otherwise                                 Amazon S3
+ */
+
+import { nodeDisk } from '../../host/files/node-disk.ts';
+import { systemRandom } from '../../host/random.ts';
+import { systemTimers } from '../../host/timers.ts';
+import { BucketError, openS3Buckets } from '../../substrate/buckets/api.ts';
+import type { S3Access } from '../../substrate/objects/api.ts';
+import {
+  allowInstanceRole,
+  endpointVariable,
+  REAL_SERVICE,
+  regionInUse,
+  type ServerAddress,
+  writeClient,
+} from '../client.ts';
+import { CommandError, EXIT } from '../exit.ts';
+import type { ImportFlags } from '../flags.ts';
+import { agentFor } from '../secure-agent.ts';
+import { BucketFiles, splitLocation } from './bucket-files.ts';
+import { usage } from './import-flags.ts';
+import { type InputFiles, isInBucket } from './input-files.ts';
+import { localFiles } from './local-files.ts';
+
+const ADVICE = 'If the bucket is in another store, give its address with --s3-endpoint.';
+
+/** In the result, a prefix that is neither a file nor a directory is replaced by those that it begins. */
+export async function openInputs(
+  named: readonly string[],
+  flags: ImportFlags,
+  server: ServerAddress,
+): Promise<{ readonly inputs: InputFiles; readonly paths: readonly string[] }> {
+  const first = named.find(isInBucket);
+  if (first === undefined) return { inputs: localFiles, paths: named };
+  if (!named.every(isInBucket)) throw usage('import local files and s3:// inputs separately');
+  const given = flags.s3Endpoint ?? endpointVariable('AWS_ENDPOINT_URL_S3');
+  try {
+    const own = given === undefined ? await ownBuckets(server, first) : undefined;
+    const endpoint = given ?? endpointVariable('AWS_ENDPOINT_URL') ?? REAL_SERVICE;
+    const store = own
+      ? 'the buckets of the server'
+      : endpoint === REAL_SERVICE
+        ? 'Amazon S3'
+        : endpoint;
+    process.stderr.write(`Reading from ${store}\n`);
+    const inputs = new BucketFiles(own ?? (await bucketsAt(externalAccess(endpoint))));
+    const paths: string[] = [];
+    for (const location of named) paths.push(...(await inputs.list(location)));
+    return { inputs, paths };
+  } catch (error) {
+    if (!(error instanceof BucketError)) throw error;
+    const advice = given === undefined ? `\n${ADVICE}` : '';
+    throw new CommandError(EXIT.failed, `${error.message}${advice}`);
+  }
+}
+
+/** Returns undefined if the server says that it has no such bucket. Throws BucketError otherwise. */
+async function ownBuckets(server: ServerAddress, location: string) {
+  if (server.url === REAL_SERVICE) return undefined;
+  const buckets = await bucketsAt({
+    endpoint: server.url,
+    region: regionInUse(),
+    credentials: await writeClient(server).config.credentials(),
+    httpsAgent: agentFor(server),
+  });
+  const { bucket, key } = splitLocation(location);
+  return (await buckets.hasBucket(bucket, key)) ? buckets : undefined;
+}
+
+function externalAccess(endpoint: string): S3Access {
+  if (endpoint !== REAL_SERVICE && !/^https?:\/\//.test(endpoint))
+    throw usage(
+      `--s3-endpoint is '${endpoint}'; expected aws, or a URL such as http://127.0.0.1:9000`,
+    );
+  const { TESSERA_S3_ACCESS_KEY: accessKeyId, TESSERA_S3_SECRET_KEY: secretAccessKey } =
+    process.env;
+  const credentials = accessKeyId && secretAccessKey ? { accessKeyId, secretAccessKey } : undefined;
+  if (endpoint === REAL_SERVICE && credentials === undefined) allowInstanceRole();
+  const region = regionInUse();
+  return {
+    endpoint: endpoint === REAL_SERVICE ? undefined : endpoint,
+    region,
+    credentials,
+    isAmazon: endpoint === REAL_SERVICE,
+  };
+}
+
+function bucketsAt(access: S3Access) {
+  return openS3Buckets({ access, disk: nodeDisk, random: systemRandom, timers: systemTimers });
+}
