@@ -15,6 +15,7 @@ export { GivenFiles } from './iceberg/served-files.ts';
 export { TableKeys } from './iceberg/table-keys.ts';
 export { TableSnapshots } from './iceberg/table-snapshots.ts';
 export { otlpGatewayRoute } from './otlp/endpoints.ts';
+export { decodeMetricSeries } from './prometheus/series-labels.ts';
 export { decompressSnappy } from './prometheus/snappy.ts';
 export { isS3Request, mayBeUnsignedS3Request } from './s3/request-match.ts';
 export { S3Endpoint } from './s3/s3-endpoint.ts';

@@ -146,6 +146,23 @@ test('workers compact, and the member commits their objects', async () => {
   ]);
 });
 
+test('workers write the objects of a load, whose rows do not pass through NATS', async () => {
+  const totalsOf = (table: string) =>
+    member.sql(`SELECT count(*), sum(rssi), count(DISTINCT device) FROM lab.${table}`);
+  const logged = () => metricOf([member.server], 'tessera_wal_written_bytes_total');
+  const before = { objects: await metricOf(workers, WRITTEN), bytes: await logged() };
+  const source = 'SELECT time, device, rssi FROM lab.hosts';
+  await member.sql(`CREATE TABLE lab.copied WITH (retention = 3650d) AS ${source}`);
+  expect(await metricOf(workers, WRITTEN)).toBeGreaterThan(before.objects);
+  expect(before.bytes).toBeGreaterThan(0);
+  expect((await logged()) - before.bytes).toBeLessThan(HISTORY.devices * HISTORY.readings);
+  // The rows of a second load are compared with those of the first, also in a worker.
+  await member.sql(`INSERT INTO lab.copied ${source}`);
+  expect(await totalsOf('copied')).toEqual(await totalsOf('hosts'));
+  for (const each of [member.server, ...workers]) expectNoErrorsIn(each.log());
+  expect(member.server.log()).not.toContain('failed to compact');
+});
+
 test('SQL filters the files whose columns no worker can keep', async () => {
   const sql =
     'SELECT os, count(*), sum(rssi) FROM lab.hosts WHERE volts > 234 GROUP BY 1 ORDER BY 1';

@@ -88,3 +88,31 @@ test(
     await expect.poll(() => write(server as Tessera, 4).then(() => 'taken', String)).toBe('taken');
   },
 );
+
+test('a load that fills the disk fails with the reason, and loses nothing', {
+  ...needs('mounts'),
+  timeout: 600_000,
+}, async () => {
+  const dataDir = join(disk, 'data');
+  await mkdir(dataDir);
+  server = await startTessera({ dataDir, args: ['--tile-rows', '100000'] });
+  const sql = (text: string) => rowsOf(server!.query, text);
+  const readings = (thousands: number, daysAgo: number) =>
+    `SELECT date_add('second', a * 1000 + b, ago(${daysAgo}d)) AS time, 'd' || CAST(b % 9 AS varchar) AS device,
+       random() AS x, random() AS y, random() AS z
+     FROM UNNEST(sequence(1, ${thousands})) AS s (a), UNNEST(sequence(0, 999)) AS t (b)`;
+  await sql('CREATE SCHEMA home');
+  await sql(`CREATE TABLE home.loaded WITH (retention = 900d) AS ${readings(60, 10)}`);
+  const totals = 'SELECT count(*), min(x), max(y) FROM home.loaded';
+  const before = await sql(totals);
+
+  await leaveFree(30);
+  await expect(sql(`INSERT INTO home.loaded ${readings(3000, 800)}`)).rejects.toThrow(/disk/);
+  expect(await sql(totals)).toEqual(before);
+
+  await server.kill();
+  await rm(join(disk, 'ballast'), { recursive: true });
+  server = await startTessera({ dataDir, args: ['--tile-rows', '100000'] });
+  expect(await sql(totals)).toEqual(before);
+  expect(await sql(`INSERT INTO home.loaded ${readings(100, 400)}`)).toEqual([['100000']]);
+});

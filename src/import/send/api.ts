@@ -21,6 +21,8 @@ export type { BlockFormat, ParsedBlock } from './block-parser.ts';
 export { type BlockParsers, localParsers } from './block-parsers.ts';
 export type { StoredFiles } from './file-origins.ts';
 export { findClash } from './find-clash.ts';
+export { RowSource } from './found-rows.ts';
 export { type BatchOutcome, RowSender, type SenderOptions, type Sent } from './row-sender.ts';
+export { RowStream, StreamEnded } from './row-stream.ts';
 export { sendImport } from './send-import.ts';
 export type { DoneRows } from './write-batches.ts';

@@ -1,12 +1,14 @@
 /**
  * `tessera import prometheus` and `tessera import victoriametrics`: copy the samples of another
- * store by remote write. A sample that is stored already is accepted again, so any step can be
- * repeated.
+ * store, in bulk (sample-stream.ts) or by remote write. A sample that is stored already is accepted
+ * again, so any step can be repeated.
  */
 
 import { existsSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { snappyCompress } from 'hyparquet-writer/src/snappy.js';
 import { hash53 } from '../../../base/bytes/hash.ts';
+import { sumOf } from '../../../base/numbers/arithmetic.ts';
+import { TableKind } from '../../../catalog/api.ts';
 import { ProtobufWriter } from '../../../codecs/protobuf/api.ts';
 import { replaceFile } from '../../../host/files/replace-file.ts';
 import { findServer, printTarget, type ServerAddress, writeClient } from '../../client.ts';
@@ -15,9 +17,11 @@ import { explainFailure } from '../../explain-failure.ts';
 import type { HistoryFlags } from '../../flags.ts';
 import { agentFor } from '../../secure-agent.ts';
 import { usage } from '../import-flags.ts';
+import { openSender } from '../open-sender.ts';
 import { durationText, numberText, Progress } from '../progress.ts';
-import { findTable } from '../target-table.ts';
+import { findTable, tableHistory } from '../target-table.ts';
 import { addressOf, type Peer, post, refusal } from './http-call.ts';
+import { streamSamples } from './sample-stream.ts';
 import { PROTOBUF, remoteRead, type SeriesPart, victoriaExport } from './sources.ts';
 import { linesOf, type Step, slicesOf } from './steps.ts';
 
@@ -74,6 +78,17 @@ async function copy(
     headers,
     agent: agentFor(server),
   };
+  const { streams } = openSender(
+    client,
+    { database, table, version: 1, load: undefined },
+    () => {},
+  );
+  // Remote write creates the table. One that appends would store a sample that is sent again twice.
+  const hasKeys = () =>
+    tableHistory(client, flags).then(
+      (description) => TableKind.fromDescription(description).storesRecordsAsGiven,
+      () => false,
+    );
   const jobNow = async () =>
     JSON.stringify([
       source.name,
@@ -93,7 +108,9 @@ async function copy(
   try {
     for await (const { parts, position, share } of source.steps(state.position)) {
       const before = { ...state };
-      await write(target, parts, state);
+      const left = (await hasKeys()) ? await streamSamples(streams, parts) : parts;
+      state.stored += samplesIn(parts) - samplesIn(left);
+      await write(target, left, state);
       progress.add({
         bytes: (share - before.share) * PROGRESS_UNITS,
         rows: state.stored - before.stored,
@@ -118,6 +135,10 @@ async function copy(
   );
   if (rejected > 0) process.stderr.write(`${numberText(rejected)} were rejected. ${reason}\n`);
   return rejected > 0 ? EXIT.failed : EXIT.ok;
+}
+
+function samplesIn(parts: readonly SeriesPart[]): number {
+  return sumOf(parts, ({ count }) => count);
 }
 
 function sourceOf(store: HistoryStore, { source, match, header = [], ...flags }: HistoryFlags) {
