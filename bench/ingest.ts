@@ -1,11 +1,11 @@
 /**
  * `npm run bench -- ingest [FLAGS]`
  *
- * Measures every way of writing. Request bodies are prepared beforehand. Rows per second cover the
+ * Measures every write protocol. Request bodies are prepared beforehand. Rows per second cover the
  * time until the last acknowledgement. CPU time and memory also cover the sealing and compaction of
  * all rows, which are then counted.
  *
- *   --workloads A,B…     of records, lines, events, remote-write, otlp and files; all
+ *   --workloads A,B…     of records, lines, events, remote-write and otlp; all
  *   --series N,N…        active series; 1,000, 100,000 and a million
  *   --rows N             rows of each run; by default 3 to 36 million, depending on their width
  *   --memory-limit SIZE  4G
@@ -16,7 +16,6 @@
  *   --keep DIRECTORY     keeps the peer and the bodies for later runs
  */
 import { preparedBodies } from './ingest/bodies.ts';
-import { measureFiles } from './ingest/files.ts';
 import { type Cost, type Load, loadTessera, loadVictoriaMetrics } from './ingest/systems.ts';
 import { WORKLOADS } from './ingest/workloads.ts';
 import { recordFigures } from './lib/figures.ts';
@@ -24,7 +23,7 @@ import { listFlag, numberFlag, switchFlag, textFlag } from './lib/flags.ts';
 import { Harness } from './lib/harness.ts';
 import { describeMachine, quantile } from './lib/machine.ts';
 
-const ALL = [...Object.keys(WORKLOADS), 'files'];
+const ALL = Object.keys(WORKLOADS);
 const names = listFlag('workloads') ?? ALL;
 const sizes = (listFlag('series') ?? [1000, 100_000, 1_000_000]).map(Number);
 if (!names.every((name) => ALL.includes(name))) throw new Error(`--workloads takes ${ALL.join()}`);
@@ -32,10 +31,7 @@ if (!sizes.every((size) => Number.isInteger(size) && size > 0))
   throw new Error('--series takes positive integers');
 
 console.log(`machine   ${describeMachine()}`);
-for (const name of names) {
-  if (name === 'files') await measureFiles(numberFlag('rows', 10_000_000));
-  else await measureSizes(name);
-}
+for (const name of names) await measureSizes(name);
 
 async function measureSizes(name: string): Promise<void> {
   let smallest: Cost | undefined;

@@ -49,6 +49,18 @@ export function readBytes(pid: number): number {
   return Number(/rchar: (\d+)/.exec(readFileSync(`/proc/${pid}/io`, 'utf8'))?.[1]);
 }
 
+/** Bytes that a process has sent to its disks (Linux). */
+export function writtenBytes(pid: number): number {
+  return Number(/^write_bytes: (\d+)/m.exec(readFileSync(`/proc/${pid}/io`, 'utf8'))?.[1]);
+}
+
+/** The calls with which a process and its ended children have read and written (Linux). */
+export function ioCalls(pid: number): number {
+  const [, reads, writes] =
+    /syscr: (\d+)\nsyscw: (\d+)/.exec(readFileSync(`/proc/${pid}/io`, 'utf8')) ?? [];
+  return Number(reads) + Number(writes);
+}
+
 export function median(values: readonly number[]): number {
   return quantile(values, 0.5);
 }
