@@ -7,7 +7,8 @@
  *
  *   --rows N,N…          20 million; several sizes show the growth
  *   --devices N,N…       2,000
- *   --table NAME         readings (four numbers), strings (also a state and a sparse id) or wide (40 numbers, with NULLs)
+ *   --table NAME         readings, with four numbers; strings, also with a state and a sparse id;
+ *                        or wide, with 40 numbers and many NULLs
  *   --order NAME         of the rows in the files: time, device or shuffled
  *   --only PATTERN       runs only these steps after the first
  *   --memory-limit SIZE  2G

@@ -58,9 +58,15 @@ async function firstTimes(
   rowsMin: number,
 ): Promise<readonly bigint[]> {
   let [times, rows]: [bigint[], number] = [[], 0];
-  for await (const batch of file.kind === 'lines'
-    ? []
-    : importBatches(store, { files: [file], mapping })) {
+  if (file.kind === 'lines') return times;
+  const onlyTimes = {
+    ...mapping,
+    dimensions: {},
+    measureName: { value: 'time' },
+    measures: {},
+    keepsEmpty: true,
+  };
+  for await (const batch of importBatches(store, { files: [file], mapping: onlyTimes })) {
     for (const { bytes } of batch.columns) times = timeRangeOf(bytes, times);
     rows += batch.records;
     if (rows >= rowsMin) break;

@@ -135,15 +135,17 @@ export class ObjectReplacer {
     }: Pick<HeldTile, 'table' | 'held'> & { objects: readonly TileObject[]; plan: SealPlan },
     selection: Pick<SealJob, 'named' | 'target'>,
   ): Promise<readonly TileObject[]> {
-    const { magnetic, settings, metrics } = this.#options;
+    const { magnetic, settings, metrics, objectCache } = this.#options;
     const job = assertDefined(
       plan.job(magnetic, settings.objectRowsMax, settings.objectBytesMax),
       'a seal job for the rows',
     );
     const points = ['change: written', 'change: put'] as const;
     let added: readonly TileObject[] = [];
+    // A change of old history would otherwise push the objects that queries use out of the cache.
+    const isCached = ({ key }: TileObject) => objectCache?.has(magnetic.path(key));
     await writeObjects(
-      this.#options,
+      { ...this.#options, objectCache: objects.every(isCached) ? objectCache : undefined },
       { table, objects, held, job: { ...job, ...selection } },
       points,
       (put) => {

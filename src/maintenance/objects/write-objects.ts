@@ -16,7 +16,9 @@ export interface WritingDeps {
   readonly magnetic: MagneticStore;
   readonly sealer: Sealer;
   /** Receives newly written objects, so that the first queries find them cached. */
-  readonly objectCache?: Pick<ObjectCache, 'take' | 'forget' | 'objectBytesMax'>;
+  readonly objectCache?:
+    | Pick<ObjectCache, 'take' | 'has' | 'forget' | 'objectBytesMax'>
+    | undefined;
   readonly reached: ReachCrashPoint;
 }
 

@@ -11,6 +11,7 @@
  *     BIGINT measure     if it hardly compresses, or if a string of its row group has got a filter
  */
 import { assertDefined } from '../../base/assert.ts';
+import { isHiddenColumn } from '../../base/rows/hidden-columns.ts';
 import { nodeDisk } from '../../host/files/node-disk.ts';
 import {
   BloomFilter,
@@ -62,6 +63,8 @@ export class ChunkFilters {
     if (holds.kind === 'dimension')
       return 2 * buffer.stringRuns(from, from + group.rows) > group.rows;
     if (holds.kind !== 'measure') return false;
+    // The id of a load has long runs, which the statistics of its chunks describe well.
+    if (holds.type === 'varchar' && isHiddenColumn(holds.columnId)) return false;
     if (holds.type !== 'bigint') return holds.type === 'varchar';
     const { total_compressed_size: bytes, statistics } = chunk.metadata;
     const values = group.rows - Number(statistics?.null_count ?? 0);

@@ -5,13 +5,14 @@
  *                   ─► the next ones ─► engine ─► temporary file ─┼─► assembleObject
  *     unchanged row group or chunk of an existing object ─────────┘
  *
- * Keys, and the numbers of an object with many series or irregular times, are encoded by
- * writePages() instead of the engine.
+ * Keys, hidden strings, and the numbers of an object with many series or irregular times, are
+ * encoded by writePages() instead of the engine.
  *
  * A column without any value is not in the object. Where a column has no value in a slice only, its
  * chunks are copies of one chunk of NULLs.
  */
 import { assert, assertDefined } from '../../base/assert.ts';
+import { isHiddenColumn } from '../../base/rows/hidden-columns.ts';
 import { SCAN_ROWS_MAX, type ScanSource } from '../../engine/api.ts';
 import { removeIfThere } from '../../host/files/disk.ts';
 import { nodeDisk } from '../../host/files/node-disk.ts';
@@ -222,7 +223,8 @@ export class ObjectWriter {
       return this.#hasSmallPages || hasNegativeZero(gathered) ? gathered : undefined;
     // The engine writes a small object in one piece, which need not be assembled.
     const isSmall = !this.#hasSmallPages && buffer.rows < this.#groupRows;
-    if (isSmall || column.holds.kind === 'measure') return undefined;
+    const { holds } = column;
+    if (isSmall || (holds.kind === 'measure' && !isHiddenColumn(holds.columnId))) return undefined;
     const runs = groups.flatMap(({ rows }, at) => {
       const from = at * this.#groupRows;
       return buffer.textRuns(from, from + rows, this.#groupRows / RUN_ROWS_MIN) ?? [];

@@ -7,8 +7,8 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { assertDefined } from '../../base/assert.ts';
 import { openEngine, readRows } from '../../engine/api.ts';
 import {
-  collectGarbageAfter,
   collectGarbageWhenIdle,
+  requestCollectionAfter,
 } from '../../host/memory/garbage-collection.ts';
 import { joinMemoryBudget, processMemoryLimit } from '../../host/memory/thread-memory.ts';
 import { saveCompileCache } from '../../host/process/compiler.ts';
@@ -55,7 +55,7 @@ function send(message: FromSealThread): void {
 function checkpoint(): void {
   if (Atomics.load(abandon, 0) === 1) throw new SealAbandoned();
   const share = Math.min(GARBAGE_BYTES_MAX, processMemoryLimit() * GARBAGE_SHARE);
-  collectGarbageAfter(Math.max(GARBAGE_BYTES, share));
+  requestCollectionAfter(Math.max(GARBAGE_BYTES, share));
 }
 
 async function handle(message: ToSealThread): Promise<void> {

@@ -135,6 +135,11 @@ export class ObjectCache {
     return this.bytesMax * WRITE_THROUGH_SHARE_MAX;
   }
 
+  /** Whether any columns of the object are cached. It does not count as a use. */
+  has(path: string): boolean {
+    return this.#byPath.has(path);
+  }
+
   /** Returns undefined unless the object is cached with all requested columns. */
   find(object: Pick<CachedObject, 'path' | 'columns'>): RemoteTile | undefined {
     return COUNTS.found(this.#find(object));

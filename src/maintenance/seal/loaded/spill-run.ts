@@ -12,7 +12,8 @@ import {
   type ValueType,
 } from '../../../codecs/columns/api.ts';
 import { nodeDisk } from '../../../host/files/node-disk.ts';
-import { newJobMemory } from '../column-buffer.ts';
+import { freeBytes } from '../../../host/memory/garbage-collection.ts';
+import { newJobMemory, type Workspace } from '../column-buffer.ts';
 import {
   alignedBytes,
   NO_COLUMN,
@@ -38,15 +39,15 @@ export async function spillRun(job: SpillJob, memory = newJobMemory()): Promise<
   memory.rows.clear();
   memory.columns.clear();
   const rows = new SortedRows(job, await readBlocks(nodeDisk, job.blocks), ALL_TIMES, memory.rows);
-  const seriesIds = new Int32Array(rows.rows);
+  const seriesIds = memory.rows.takeIntegers(rows.rows);
   for (const [run, id] of rows.runSeries.entries())
     seriesIds.fill(id, rows.runStarts[run], rows.runStarts[run + 1]);
   const ordinals = rows.ordinals();
   const minTime = job.blocks.map((block) => block.minTime).reduce(smaller);
   const maxTime = job.blocks.map((block) => block.maxTime).reduce(larger);
   const blocks: SpilledBlock[] = [];
-  const pending: Uint8Array[] = [];
-  const pieces = encodedPieces(rows);
+  const [pending, batches]: [Uint8Array[], Uint8Array[]] = [[], []];
+  const pieces = encodedPieces(rows, memory.columns);
   const file = await nodeDisk.open(job.path, 'create');
   try {
     let [offset, written] = [0, 0];
@@ -58,8 +59,9 @@ export async function spillRun(job: SpillJob, memory = newJobMemory()): Promise<
       const seriesIndexes = new Uint16Array(until - from);
       const batch = encodeBatch({ series, seriesIndexes, times, columns });
       const bytes = 8 * (until - from) + batch.length;
-      for (const { buffer } of [seriesIds, ordinals])
-        pending.push(new Uint8Array(buffer, 4 * from, 4 * (until - from)));
+      for (const { buffer, byteOffset } of [seriesIds, ordinals])
+        pending.push(new Uint8Array(buffer, byteOffset + 4 * from, 4 * (until - from)));
+      batches.push(batch);
       pending.push(batch, new Uint8Array(alignedBytes(bytes) - bytes));
       const ends = { firstSeries: seriesIds[from]!, lastSeries: seriesIds[until - 1]! };
       const place = { holder: job.path, offset, bytes, rows: until - from };
@@ -67,6 +69,7 @@ export async function spillRun(job: SpillJob, memory = newJobMemory()): Promise<
       offset += alignedBytes(bytes);
       if (blocks.length % BLOCKS_PER_WRITE > 0 && until < rows.rows) continue;
       await file.write(pending.splice(0), written);
+      for (const each of batches.splice(0)) freeBytes(each);
       written = offset;
     }
   } finally {
@@ -75,18 +78,20 @@ export async function spillRun(job: SpillJob, memory = newJobMemory()): Promise<
   return { blocks, ranks: rows.ranks };
 }
 
-function encodedPieces(rows: SortedRows): readonly Piece[] {
+function encodedPieces(rows: SortedRows, memory: Workspace): readonly Piece[] {
   const pieces: Piece[] = [];
   for (let from = 0; from < rows.rows; from += BULK_SPILLED_BLOCK_ROWS) {
     const until = Math.min(rows.rows, from + BULK_SPILLED_BLOCK_ROWS);
     pieces.push({ from, until, columnIds: [], columns: [] });
   }
   for (const [columnId, { name, type }] of columnsOf(rows)) {
-    const { cells, hasValue, utf8Of: textOf } = rows.column(columnId)!;
+    const { cells: sorted, hasValue, utf8Of: textOf } = rows.column(columnId)!;
+    const cells = memory.takeIntegers(sorted.length);
+    cells.set(sorted);
     for (const { from, until, columnIds, columns } of pieces) {
       const own = {
-        cells: cells.slice(2 * from, 2 * until),
-        hasValue: hasValue?.slice(from, until),
+        cells: cells.subarray(2 * from, 2 * until),
+        hasValue: hasValue?.subarray(from, until),
       };
       const encoded = encodeColumn({ name, type, textOf, ...own });
       if (encoded.length === 0) continue;
