@@ -150,6 +150,7 @@ test('workers write the objects of a load, whose rows do not pass through NATS',
   const totalsOf = (table: string) =>
     member.sql(`SELECT count(*), sum(rssi), count(DISTINCT device) FROM lab.${table}`);
   const logged = () => metricOf([member.server], 'tessera_wal_written_bytes_total');
+  await member.write(`small,unit=u0 n=0i ${member.endMs - 1}`);
   const before = { objects: await metricOf(workers, WRITTEN), bytes: await logged() };
   const source = 'SELECT time, device, rssi FROM lab.hosts';
   await member.sql(`CREATE TABLE lab.copied WITH (retention = 3650d) AS ${source}`);

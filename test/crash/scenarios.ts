@@ -95,9 +95,11 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
   load: {
     magneticDays: 30,
     writers: 2,
-    async lead(clocked, ledger) {
+    async lead(clocked, ledger, stopWriters) {
       await ledger.write(clocked, { rows: 60, backMinutes: 50 });
       await clocked.advance('3h');
+      // Late rows without a pause would send the load through the write path.
+      await stopWriters();
       // The ledger has none of these rows, so the next server has to remove those that are stored.
       await clocked.rows(`INSERT INTO labs.${ledger.table} (host, measure_name, time, measure_value::bigint)
         SELECT 'loaded' || CAST(device AS varchar), (SELECT min(measure_name) FROM labs.${ledger.table}),

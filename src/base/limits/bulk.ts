@@ -6,6 +6,8 @@
 export const BULK_ROWS_MIN = 50_000;
 /** Size from which a load of long rows is written in the same way. @public */
 export const BULK_BYTES_MIN = 16 * 1024 * 1024;
+/** Time for which the first rows of an INSERT wait for more. Those of a slow query are then stored. */
+export const BULK_UNDECIDED_MS_MAX = 1000;
 /**
  * Share of a full object below which a load's rows for one tile go through the memory store, where
  * they can wait for more.

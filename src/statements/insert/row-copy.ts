@@ -10,6 +10,7 @@
 
 import { ServiceError, validation } from '../../base/errors.ts';
 import { INSERT_PAGE_BYTES_MAX, INSERT_RETRY_MS_MAX } from '../../base/limits/batch-load.ts';
+import { BULK_UNDECIDED_MS_MAX } from '../../base/limits/bulk.ts';
 import { withListAdvice } from '../../base/time/time-names.ts';
 import { BulkLoad } from '../../bulk/api.ts';
 import { DEFAULT_MEASURE_NAME, LOOKUP_TIME, type TableSchema } from '../../catalog/api.ts';
@@ -62,7 +63,7 @@ export async function copyRows(copy: RowCopy, deps: ChangeDeps): Promise<void> {
     onWritten: (count, repeated) => rows.noteWritten(count, repeated),
   });
   try {
-    await addPages(copy, load, signal);
+    await addPages(copy, load, { signal, timers: deps.timers });
     await load.flush();
   } catch (error) {
     if (!(error instanceof LoadStopped)) throw error;
@@ -72,19 +73,38 @@ export async function copyRows(copy: RowCopy, deps: ChangeDeps): Promise<void> {
   }
 }
 
-async function addPages(copy: RowCopy, load: BulkLoad, signal: AbortSignal): Promise<void> {
+async function addPages(
+  copy: RowCopy,
+  load: BulkLoad,
+  { signal, timers }: Pick<ChangeDeps, 'timers'> & { readonly signal: AbortSignal },
+): Promise<void> {
   const { insertion, rows, pages } = copy;
   const { schema } = rows.table;
   const encoding = layoutOf(insertion, schema);
   const keys = insertion.onConflict === 'replace' ? new SortedKeys(schema) : undefined;
   const request = { rowsMax: Number.MAX_SAFE_INTEGER, bytesMax: INSERT_PAGE_BYTES_MAX, encoding };
-  for await (const page of pages(request)) {
-    signal.throwIfAborted();
-    const { batch, fault } = recordPageOf(page);
-    const reader = await ColumnReader.open(batch, nextTurn);
-    keys?.requireDistinct(reader);
-    if (fault !== undefined) throw rejectionOf(fault, load.rows + reader.rows + 1, copy);
-    await load.add({ reader, origin: rows.settings.load });
+  let flushing: Promise<void> | undefined;
+  let cancelFlush = (): void => {};
+  try {
+    for await (const page of pages(request)) {
+      cancelFlush();
+      await flushing;
+      signal.throwIfAborted();
+      const { batch, fault } = recordPageOf(page);
+      const reader = await ColumnReader.open(batch, nextTurn);
+      keys?.requireDistinct(reader);
+      if (fault !== undefined) throw rejectionOf(fault, load.rows + reader.rows + 1, copy);
+      await load.add({ reader, origin: rows.settings.load });
+      if (load.isLarge) continue;
+      cancelFlush = timers.after(BULK_UNDECIDED_MS_MAX, () => {
+        flushing = load.flush();
+        // A failure is thrown when the next page has come.
+        flushing.catch(() => {});
+      });
+    }
+  } finally {
+    cancelFlush();
+    await flushing;
   }
 }
 

@@ -10,7 +10,8 @@ const READINGS = 10;
 const ROUNDS = 4;
 
 test(`moved rows reach the tiles of their series (seed ${testSeed})`, async () => {
-  const { cell, random, time, sdk, run, one } = await scriptedCell();
+  // Only hot rows make a tile split by series.
+  const { cell, random, time, sdk, run, one } = await scriptedCell({ avoidsBulkLoads: true });
   const startMs = Math.floor(sdk.nowMs) - 5 * 86_400_000;
   const rowsOf = (prefix: string, round: number, v: number) => `INSERT INTO sim.fleet
     SELECT from_milliseconds(${startMs}) + ${round}h + r * 1m,

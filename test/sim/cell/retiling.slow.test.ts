@@ -48,7 +48,7 @@ test(`re-tiling loses and repeats no row (seed ${testSeed})`, async () => {
 });
 
 test(`late rows without a pause do not starve re-tiling (seed ${testSeed})`, async () => {
-  const { time, sdk, run, one } = await scriptedCell();
+  const { time, sdk, run, one } = await scriptedCell({ avoidsBulkLoads: true });
   const tiles = 10;
   const at = (tile: number) => `bin(ago(5d), 1d) + ${tile}h`;
   const scenario = async () => {

@@ -3,12 +3,12 @@ import { onTestFinished } from 'vitest';
 import { seededRandom } from '../../support/seeded-random.ts';
 import { testSeed } from '../../support/test-seed.ts';
 import { SimCell, ZONES } from './sim-cell.ts';
-import { leaveGround, newGround } from './sim-ground.ts';
+import { type GroundOptions, leaveGround, newGround } from './sim-ground.ts';
 import { SimSdk } from './sim-sdk.ts';
 
-export async function scriptedCell() {
+export async function scriptedCell(options: Pick<GroundOptions, 'avoidsBulkLoads'> = {}) {
   const random = seededRandom(testSeed);
-  const ground = await newGround({ seed: testSeed, log: () => {}, notify: () => {} });
+  const ground = await newGround({ ...options, seed: testSeed, log: () => {}, notify: () => {} });
   const { time } = ground;
   const cell = new SimCell(ground, () => {});
   onTestFinished(async () => {

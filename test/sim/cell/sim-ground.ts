@@ -36,6 +36,7 @@ export interface CellEars {
 }
 
 export interface CellGround extends CellEars {
+  readonly avoidsBulkLoads?: boolean | undefined;
   /** Present if there are two cells. The cells file assigns all accounts to the first. */
   readonly cell?: (typeof CELLS)[number];
   readonly callCell?: (cell: string, from: SimProcess) => CallCell;
@@ -63,9 +64,12 @@ export interface CellGround extends CellEars {
 export interface GroundOptions extends CellEars {
   readonly seed: number;
   readonly bug?: BugName | undefined;
+  /** Whether every INSERT takes the write path. By default, all but the smallest write objects. */
+  readonly avoidsBulkLoads?: boolean;
 }
 
-export async function newGround({ seed, bug, log, notify }: GroundOptions): Promise<CellGround> {
+export async function newGround(options: GroundOptions): Promise<CellGround> {
+  const { seed, bug, log, notify, avoidsBulkLoads } = options;
   const directory = await newTemporaryDirectory();
   const engine = await openEngine({
     memoryLimitBytes: 2048 * MB,
@@ -85,7 +89,7 @@ export async function newGround({ seed, bug, log, notify }: GroundOptions): Prom
   });
   const injected = bug && INJECTED_BUGS[bug];
   const shared = { engine, directory, bug: injected, time, random, buckets, log, notify };
-  return newCell(shared, new SimNetwork(time, seededRandom(seed + 1)));
+  return { ...newCell(shared, new SimNetwork(time, seededRandom(seed + 1))), avoidsBulkLoads };
 }
 
 /** A new cell with the time, the engine and the backup of another one. */

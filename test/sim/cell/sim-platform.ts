@@ -43,7 +43,10 @@ export function simPlatform(context: MemberContext, place: SimPlace): Platform {
     random: ground.random,
     disk: diskOf(context),
     rangeLimits: SMALL_RANGES,
-    bulkLimits: SMALL_LOADS,
+    bulkLimits: {
+      ...SMALL_LOADS,
+      ...(ground.avoidsBulkLoads && { rowsMin: Number.POSITIVE_INFINITY }),
+    },
     // The members share one process, so none has a resident size of its own.
     memoryBudget: new MemoryBudget({
       limitBytes: Number.POSITIVE_INFINITY,
