@@ -47,7 +47,7 @@ export interface LoadBatch {
   readonly positions?: readonly number[] | undefined;
 }
 
-/** Objects that a run may have if they are so small that a batch would be divided many times. */
+/** If objects are configured to be much smaller than a batch, one run holds up to this many. */
 const RUN_OBJECTS_MAX = 32;
 const DEFAULT_SETTINGS: LoadSettings = {
   load: '',
@@ -177,20 +177,20 @@ export class BulkLoad {
   ): Promise<CheckedVectors | undefined> {
     const { reader } = batch;
     const { clock, settings } = this.#context;
-    for (let isAsked = false; ; isAsked = true) {
+    for (let isChecked = false; ; isChecked = true) {
       const window = await this.#windowFor(batch, from);
       if (window === undefined) return undefined;
       const { table, series } = window;
       const checked = checkVectors(reader, { table, series, settings, nowMs: clock.nowMs() });
       const { seriesIds } = checked;
-      const isDoubted = (row: number) =>
+      const needsCheck = (row: number) =>
         row >= from && seriesIds[row] === NO_SERIES && isRejected[row] === 0;
       for (let row = isRejected.indexOf(1); row >= 0; row = isRejected.indexOf(1, row + 1))
         seriesIds[row] = NO_SERIES;
-      if (!seriesIds.includes(NO_SERIES) || !seriesIds.some((_, row) => isDoubted(row)))
+      if (!seriesIds.includes(NO_SERIES) || !seriesIds.some((_, row) => needsCheck(row)))
         return checked;
-      if (isAsked) return undefined;
-      await this.#writePath.check(batch, isDoubted, isRejected);
+      if (isChecked) return undefined;
+      await this.#writePath.check(batch, needsCheck, isRejected);
     }
   }
 
@@ -208,7 +208,8 @@ export class BulkLoad {
     )
       return undefined;
     const isAppended = table.schema.kind.keepsEqualRows || reader.series(0).Dimensions.length === 0;
-    // A row that is sent again may be in any slot of its key, and only ingest looks there.
+    // An appended row that is sent again may be stored under a key with a hidden dimension
+    // (ingest/row-conflicts.ts). Only the write path looks for it there.
     const mayBeInSlot =
       origin.isKnownOrigin && table.schema.dimensionId(SLOT_DIMENSION) !== undefined;
     if (isAppended && (mayBeInSlot || origin.origin === '' || settings.onConflict !== undefined))

@@ -48,13 +48,13 @@ export interface WindowLimits {
   readonly runBytesMax: number;
 }
 
-/** Series grow a little longer than necessary, because some objects get shorter ones. */
+/** A window collects this multiple of the rows per series that make re-tiling unnecessary. */
 const LONG_MARGIN = 1.2;
 /** Events whose dimensions never repeat gain nothing from a large window. */
 const ROWS_PER_SERIES_MIN = 1.5;
 /** Runs after which a series must have recurred. A fleet may have more series than a run has rows. */
 const RUNS_WITHOUT_RECURRENCE_MAX = 3;
-/** Series with this share of the rows of a long one are not worth writing a second time. */
+/** With this share of those rows per series, re-tiling would gain less than it costs. */
 const SETTLED_SHARE = 1 / 4;
 
 export class LoadWindow {
@@ -62,7 +62,7 @@ export class LoadWindow {
   readonly rules: SeriesRules;
   /** The ordinals in its blocks count from this row of the load. */
   readonly firstRow: number;
-  /** The keys of the objects that its parts with a slot have written. */
+  /** The objects of its earlier ranges of series. They share no row key with its other ranges. */
   readonly disjoint = new Set<string>();
   /** The latest state of the table in which all names have the ids that the window gave them. */
   table: TableEntry;
@@ -81,7 +81,7 @@ export class LoadWindow {
     this.#limits = limits;
   }
 
-  /** Returns false if the table has changed so that the rows would have to be validated again. */
+  /** Adopts a later state of the table. Returns false if it has changed so that the rows would have to be validated again. */
   follow(table: TableEntry | undefined): boolean {
     if (table?.id !== this.table.id) return false;
     const { schema } = table;
@@ -187,7 +187,7 @@ export class LoadWindow {
     if (rows < series * ROWS_PER_SERIES_MIN) return undefined;
     const bytes = sumOf(this.#runs, (run) => run.bytes);
     const count = Math.max(objectsFor(rows, objectRowsMax), Math.ceil(bytes / runBytesMax));
-    // A tile of that span could not join another like it.
+    // Two tiles of this span would be too long to be re-tiled together.
     const isFinal =
       rows >= series * longSeriesRows(objectRowsMax) * SETTLED_SHARE ||
       2n * this.#span > spanMax(this.table.retention);

@@ -6,12 +6,14 @@
  *                      ▲                     │ one has a key             │ hot rows again
  *                      └─── draft again ◄────┘ ◄─────────────────────────┘
  *
- * The record is that of a seal. It is decided on a state in which the tile has no generation, and
- * only objects that the rows were compared with. So no two objects share a key, and every write is
- * wholly before the load or after it. If other writes never leave such a moment, or anything fails,
- * the rows are left over for the write path.
+ * The objects are committed with the same record as those of a seal. That requires a state in which
+ * the tile has no hot rows, and only objects that the new rows were compared with. So no two
+ * objects share a key, and every write is wholly before the load or after it. If other clients
+ * write to the tile without a pause, or if anything fails, the rows are left over for the write
+ * path.
  */
 import type { Nanos } from '../base/brand.ts';
+import { ServiceError } from '../base/errors.ts';
 import { BULK_COMMIT_TRIES_MAX, BULK_TILE_SHARE_MIN } from '../base/limits/bulk.ts';
 import { STALE_RANGES_MAX } from '../base/limits/views.ts';
 import { larger, smaller, sumOf } from '../base/numbers/arithmetic.ts';
@@ -66,9 +68,13 @@ interface Draft {
   readonly epochs: ReadSet['epochs'];
 }
 
-/** Why a draft cannot be committed: for the moment, as it is, or at all. */
+/**
+ * Why a draft cannot be committed. After the first two it is tried again. An outdated draft is
+ * written anew, and the rows of a refused one take the write path.
+ */
 type Obstacle = 'hot rows' | 'new objects' | 'outdated' | 'refused';
 
+/** As the least number of rows for an object, it makes a job only compare rows, and write nothing. */
 const NO_OBJECTS = Number.POSITIVE_INFINITY;
 
 export class PartWriter {
@@ -136,6 +142,7 @@ export class PartWriter {
       if (disk.isShort || this.#isRefused(catalog.state)) return undefined;
       const { tiles, manifests } = catalog.state.tiles.entries(this.#part.window.table.id, region);
       const count = tiles.length + sumOf(manifests, ({ totals }) => totals.tiles);
+      // A single manifest is opened anyway, because the rows may lie in only a few of its tiles.
       if (count * this.#rowsMin > this.#part.count && manifests.length !== 1) return undefined;
       if (manifests.length === 0) return tiles;
       for (const manifest of manifests) await inlineManifest(this.#context, manifest);
@@ -190,9 +197,15 @@ export class PartWriter {
       if (await magnetic.reading(catalog, (held) => this.#meetsNewObjects(draft, held)))
         return 'outdated';
       let obstacle: Obstacle | undefined = 'hot rows';
-      const isCommitted = await catalog.commit((state) => {
+      const committing = catalog.commit((state) => {
         obstacle = signal.aborted ? 'refused' : this.#obstacleIn(state, draft);
         return obstacle === undefined ? this.#recordOf(draft, state) : undefined;
+      });
+      const isCommitted = await committing.catch((error: unknown) => {
+        // Unless the catalog has refused the record, it may be in the log. The objects then stay,
+        // and the next start finds out whether they are orphans.
+        if (!(error instanceof ServiceError)) this.#open.delete(draft);
+        throw error;
       });
       if (isCommitted) reached('load: recorded');
       return obstacle ?? (isCommitted || draft.added.length === 0 ? undefined : 'outdated');
@@ -338,7 +351,7 @@ export class PartWriter {
     const { added, loaded: outcome } = response;
     reached('load: put');
     if (outcome !== undefined) return { added, outcome };
-    // A worker of an earlier release has taken the job for a compaction.
+    // A worker of an earlier release has mistaken the job for a compaction.
     retireObjects(this.#context, added);
     return undefined;
   }

@@ -31,7 +31,7 @@ export interface StatementRun {
 export interface ChangeDeps {
   readonly catalog: Catalog;
   readonly clock: Clock;
-  readonly timers: Pick<Timers, 'sleep'>;
+  readonly timers: Pick<Timers, 'sleep' | 'after'>;
   readonly engine: QueryEngine;
   readonly transactions: Transactions;
   readonly bulkLoads: BulkLoads;

@@ -82,7 +82,7 @@ export class Rollback {
         await this.#change(insert, (table, context) => planUnusedMeasure(table, name, context));
       } catch (error) {
         if (this.#signal.aborted || !isRefusal(error)) throw error;
-        // A name stays if other clients have rows with it. While they write, that may hold for any.
+        // A name stays if other clients have rows with it. While they keep writing, all names stay.
         if (error.name !== 'ValidationException') return;
       }
     }

@@ -38,11 +38,12 @@ export interface TransactionRequest {
    * the catalog is not repeated by an attempt that begins after another has succeeded.
    */
   readonly key?: string | undefined;
-  /** For how long after a commit its key means the same. The default is CHANGE_REPEATED_MS_MAX. */
+  /** For how long after a commit a retry is recognized. The default is CHANGE_REPEATED_MS_MAX. */
   readonly keyLastsMs?: number;
   /**
-   * Whether an earlier attempt may have made only the first of several commits, as a mutation with
-   * companions does for older members. The work then runs again, and skips those that were made.
+   * Whether an earlier attempt may have made only the first of several commits, as a mutation of a
+   * table and of its marker table does while members of an earlier release run. The work then runs
+   * again, and skips those that were made.
    */
   readonly commitsInParts?: boolean | undefined;
   /** Absent for the server's own work. */

@@ -3,7 +3,7 @@
  * and loads. One writes its loads as objects, and the other through the WAL and the memory store.
  * Their reports and their tables must be equal after every load.
  */
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import type { Random } from '../../src/host/random.ts';
 import { tileSettings } from '../../src/maintenance/api.ts';
 import { scaled } from '../harness/scale.ts';
@@ -22,6 +22,7 @@ import { newGround, openWorld } from './world.ts';
 
 const HOUR = 3_600_000_000_000n;
 const ROUNDS = 5;
+const NAME = { database: 'sim', table: 'rows' };
 const RETENTION = { memoryHours: 4, magneticDays: 30 };
 const KINDS = ['plain', 'partitioned', 'append-only'] as const;
 const ORDERS = ['by time', 'by device', 'shuffled'] as const;
@@ -40,19 +41,18 @@ async function openSide(seed: number, kind: (typeof KINDS)[number], rowsMin: num
   const ground = await newGround(random, settings);
   const world = await openWorld(ground);
   const { own } = world.catalog;
-  const name = { database: 'sim', table: 'rows' };
   const partitionKey = { kind: 'dimension', name: 'region', enforcement: 'OPTIONAL' } as const;
   await own.createDatabase({ name: 'sim', region: 'us-east-1' });
   await own.createTable({
-    ...name,
+    ...NAME,
     retention: RETENTION,
     magneticWrites: { enabled: true },
     ...(kind === 'partitioned' && { partitionKey }),
   });
-  if (kind === 'append-only') await own.updateTable({ ...name, traits: { isAppendOnly: true } });
+  if (kind === 'append-only') await own.updateTable({ ...NAME, traits: { isAppendOnly: true } });
   const loads = world.newBulkLoads({ ...SMALL_LOADS, runBytesMax: 64 * 1024, rowsMin });
   const rows = (sql: string) => openQuery(ground, world, { sql, kernels: true }).rows();
-  return { ground, world, loads, rows, tableId: own.table(name).id };
+  return { ground, world, loads, rows, tableId: own.table(NAME).id };
 }
 
 /** Readings of many devices at regular times, some of which are missing a value or are repeated. */
@@ -153,3 +153,30 @@ test.each(runs)(
     await onBoth(({ world, ground }) => world.stop().then(ground.leave));
   },
 );
+
+test('objects are kept if it is unknown whether their record was committed', async () => {
+  const { ground, world, loads, rows } = await openSide(testSeed, 'plain', 8);
+  const records = fleet(seededRandom(testSeed), BigInt(ground.clock.nowMs()) * 1_000_000n);
+  const commit = world.catalog.commit.bind(world.catalog);
+  let hasFailed = false;
+  vi.spyOn(world.catalog, 'commit').mockImplementation(async (...args) => {
+    const isCommitted = await commit(...args);
+    if (
+      hasFailed ||
+      world.catalog.state.tiles
+        .resident(world.catalog.own.table(NAME).id)
+        .every(({ objects }) => objects.length === 0)
+    )
+      return isCommitted;
+    hasFailed = true;
+    throw new Error('the response was lost');
+  });
+  const retire = vi.spyOn(world.magnetic, 'retire');
+  await loadInto(world, loads, { table: 'rows', batches: [records], version: 1n });
+  const tiles = world.catalog.state.tiles.resident(world.catalog.own.table(NAME).id);
+  const stored = new Set(tiles.flatMap(({ objects }) => objects.map(({ key }) => key)));
+  expect(hasFailed).toBe(true);
+  expect(retire.mock.calls.flatMap(([keys]) => keys).filter((key) => stored.has(key))).toEqual([]);
+  expect(await rows('SELECT * FROM sim.rows')).toHaveLength(records.length);
+  await world.stop().then(ground.leave);
+});

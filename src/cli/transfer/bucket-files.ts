@@ -22,7 +22,7 @@ interface ListedFile extends BucketFile {
   readonly bucket: string;
 }
 
-/** A file is fetched in blocks. While it is read in order, so many of them are requested in advance. */
+/** A file is fetched in blocks. While it is read in order, the next few are requested in advance. */
 const BLOCK_BYTES = 2 * 1024 * 1024;
 const BLOCKS_AHEAD = 8;
 const BLOCKS_KEPT_MAX = 32;
@@ -53,9 +53,14 @@ export class BucketFiles implements InputFiles {
   async list(location: string): Promise<readonly string[]> {
     const { bucket, key } = splitLocation(location);
     const path = `${BUCKET_SCHEME}${bucket}/${key}`.replace(/\/$/, '');
-    if (key !== '' && !key.endsWith('/') && (await this.#listFile(bucket, key))) return [path];
     const directory = key === '' || key.endsWith('/') ? key : `${key}/`;
-    if (await this.#listAll(bucket, directory)) return [path];
+    const file = directory === key ? undefined : await this.#find(bucket, key);
+    // Some programs mark a directory with an empty file of its name.
+    if (!file?.bytes && (await this.#listAll(bucket, directory))) return [path];
+    if (file !== undefined) {
+      await this.#add({ ...file, bucket });
+      return [path];
+    }
     if (directory === key || !(await this.#listAll(bucket, key)))
       throw new BucketError('no-file', `There is no file at ${location}.`);
     const entries = this.entriesOf(path.slice(0, path.lastIndexOf('/')));
@@ -85,14 +90,11 @@ export class BucketFiles implements InputFiles {
     return { name: path, size, modifiedMs, slice };
   }
 
-  /** Returns whether a file with content has this key. It would be the first one with it as a prefix. */
-  async #listFile(bucket: string, key: string): Promise<boolean> {
-    for await (const file of this.#buckets.list(bucket, key)) {
-      if (file.key !== key || file.bytes === 0) break;
-      await this.#add({ ...file, bucket });
-      return true;
-    }
-    return false;
+  /** A file with exactly this key comes first in the listing of all that begin with it. */
+  async #find(bucket: string, key: string): Promise<BucketFile | undefined> {
+    for await (const file of this.#buckets.list(bucket, key))
+      return file.key === key ? file : undefined;
+    return undefined;
   }
 
   /** Returns whether any file has this prefix. */
@@ -168,9 +170,7 @@ export class BucketFiles implements InputFiles {
     }
     const block = joined(chunks);
     if (block.length === until - from) return block;
-    throw new FileError(
-      `${path} cannot be read: its store has sent another range than was asked for.`,
-    );
+    throw new FileError(`${path} cannot be read: its store has not sent the requested range.`);
   }
 }
 

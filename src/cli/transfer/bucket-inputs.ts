@@ -2,7 +2,8 @@
  * Finds the store of an import's `s3://bucket/prefix` inputs, and lists them. The first match wins:
  *
  *   --s3-endpoint, or AWS_ENDPOINT_URL_S3     that store; `aws` is Amazon S3
- *   the server has a bucket of that name      its built-in buckets, with the key of the server
+ *   the server has the first input's bucket   its built-in buckets, with the credentials for it
+ *   AWS_ENDPOINT_URL                          that store
  *   otherwise                                 Amazon S3
  */
 
@@ -29,7 +30,7 @@ import { localFiles } from './local-files.ts';
 
 const ADVICE = 'If the bucket is in another store, give its address with --s3-endpoint.';
 
-/** In the result, a prefix that is neither a file nor a directory is replaced by those that it begins. */
+/** A prefix that is neither a file nor a directory is replaced by all paths that begin with it. */
 export async function openInputs(
   named: readonly string[],
   flags: ImportFlags,
@@ -59,7 +60,7 @@ export async function openInputs(
   }
 }
 
-/** Returns undefined if the server says that it has no such bucket. Throws BucketError otherwise. */
+/** Returns undefined if the server says that it has no such bucket. Other failures throw BucketError. */
 async function ownBuckets(server: ServerAddress, location: string) {
   if (server.url === REAL_SERVICE) return undefined;
   const buckets = await bucketsAt({
@@ -75,7 +76,7 @@ async function ownBuckets(server: ServerAddress, location: string) {
 function externalAccess(endpoint: string): S3Access {
   if (endpoint !== REAL_SERVICE && !/^https?:\/\//.test(endpoint))
     throw usage(
-      `--s3-endpoint is '${endpoint}'; expected aws, or a URL such as http://127.0.0.1:9000`,
+      `the S3 endpoint is '${endpoint}'; expected aws, or a URL such as http://127.0.0.1:9000`,
     );
   const { TESSERA_S3_ACCESS_KEY: accessKeyId, TESSERA_S3_SECRET_KEY: secretAccessKey } =
     process.env;

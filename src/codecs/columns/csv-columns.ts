@@ -20,11 +20,11 @@ export interface ValueField {
   /** Its index in a row. */
   readonly at: number;
   readonly values: ValueColumn;
-  /** Whether the dialect would read a number such as `-12.5` as just that, and need not be asked. */
+  /** Whether the dialect would read a number such as `-12.5` literally, and need not be asked. */
   readonly hasPlainNumbers: boolean;
 }
 
-/** The functions are called for the reader's current row. */
+/** The functions are called for the reader's current row, which must have all its fields. */
 export interface CsvDialect<Field extends ValueField, Series> {
   readonly timeAt: number;
   /** The fields on which a row's series depends. */

@@ -9,7 +9,7 @@ let collect: (() => void) | undefined;
 /** The least memory that was in use since the last forced collection. */
 let liveBytes = 0;
 
-/** Garbage beyond this multiple of its limit no longer waits for a requested collection. */
+/** If garbage grows by this factor while a collection is only requested, one is forced. */
 const OVERDUE_FACTOR = 1.5;
 let isRequested = false;
 
@@ -31,10 +31,10 @@ export function collectGarbageAfter(grownBytes: number): void {
  * so a thread that runs one job after another would compile its loops again for each.
  */
 export function requestCollectionAfter(grownBytes: number): void {
-  collectGarbageAfter(grownBytes * (isRequested ? OVERDUE_FACTOR : Number.POSITIVE_INFINITY));
+  if (isRequested) collectGarbageAfter(grownBytes * OVERDUE_FACTOR);
   if (isRequested || garbageBytes() < grownBytes) return;
   isRequested = true;
-  // Measuring needs a collection, and is the only way to ask for one that V8 treats as its own.
+  // Measuring needs a collection, and is the only way to ask for an ordinary, unforced one.
   // Node.js warns that the function is experimental, which is of no use to an operator.
   const { emitWarning } = process;
   process.emitWarning = () => {};

@@ -1,5 +1,5 @@
 /**
- * Keeps the account of a batch load task. The bulk writer reports the outcome of a record long
+ * Tracks the progress of a batch load task. The bulk writer reports the outcome of a record long
  * after it was read, but a checkpoint may only count what is settled. The ledger therefore divides
  * the files into stretches, and adds a stretch to the totals when all its records are stored or
  * rejected:
@@ -26,7 +26,7 @@ class Stretch {
     bytesMetered: 0,
   };
   readonly errors: { readonly reason: string; readonly lines: Lines }[] = [];
-  /** The last line of each row that has several, by its first. */
+  /** For each row that spans several lines, maps its first line to its last. */
   readonly lastLines = new Map<number, number>();
 
   /** An estimate of the memory that it takes. */
@@ -39,7 +39,7 @@ interface HeldStretch {
   readonly stretch: Stretch;
   /** Its end in the file. */
   readonly position: LoadPosition;
-  /** The numbers of the task's records before it, and up to its end. They count from this run's first. */
+  /** The numbers of the task's records before it, and up to its end. They count from where it has resumed. */
   readonly from: number;
   readonly until: number;
   /** The line of each record (packLines). */
@@ -105,7 +105,7 @@ export class LoadLedger {
     this.#heldBytes += ENTRY_BYTES;
   }
 
-  /** Notes that so many records have their outcome. */
+  /** Notes that the first `records` records are stored or rejected. */
   settle(records: number): void {
     this.#settledRecords = records;
     while (this.#held[0] !== undefined && this.#held[0].until <= records) {

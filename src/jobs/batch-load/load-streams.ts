@@ -7,7 +7,7 @@
  *
  * A stream exists only in the memory of one process. Rows that are held are not durable, so a
  * client whose stream is gone sends them again. Rows are stored only while the client keeps asking.
- * One that has stopped can therefore undo its import without further rows arriving afterwards.
+ * A client that has stopped can therefore undo its import without further rows arriving afterwards.
  */
 import { ServiceError, validation } from '../../base/errors.ts';
 import { INSERT_RETRY_MS_MAX, LOAD_ROWS_REJECTED_MAX } from '../../base/limits/batch-load.ts';
@@ -118,14 +118,17 @@ class LoadStream {
   #queuedBytes = 0;
   #sequence = 0;
   #done = 0;
+  /** It lags behind while the rejections do not fit one response. */
+  #reportedDone = 0;
   #repeated = 0;
-  /** The rejections that the client may not have, and the number of those before them. */
+  /** The rejections that the client has not confirmed. */
   readonly #rejected: StreamProgress['rejected'][number][] = [];
+  /** The number of rejections that it has confirmed. */
   #received = 0;
   #requests = 0;
   #answeredMs = 0;
   #cancelExpiry = (): void => {};
-  /** Called once when the state of the stream has changed. */
+  /** Each is called and removed at the next change of the stream's state. */
   #waiting: (() => void)[] = [];
 
   constructor(deps: LoadStreamsDeps, part: StreamPart, target: LoadTarget, onClosed: () => void) {
@@ -211,8 +214,8 @@ class LoadStream {
       this.#until(() => isReady() || this.#rejected.length >= REJECTED_SENT_MAX),
     );
     const rejected = this.#rejected.slice(0, REJECTED_SENT_MAX);
-    const done = rejected.length < this.#rejected.length ? 0 : this.#done;
-    return { done, repeated: this.#repeated, rejected, isBusy: isBusy() };
+    if (rejected.length === this.#rejected.length) this.#reportedDone = this.#done;
+    return { done: this.#reportedDone, repeated: this.#repeated, rejected, isBusy: isBusy() };
   }
 
   get isFinished(): boolean {

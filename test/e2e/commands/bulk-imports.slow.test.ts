@@ -159,6 +159,10 @@ test('a prefix in a bucket of the server is imported like a directory', async ()
     expect(await importInto(table, [`s3://${Bucket}/${prefix}`])).toMatchObject({ code: 0 });
     expect(await sql(`SELECT count(*) FROM old.${table}`)).toEqual([['5']]);
   }
+  await put('yearly', Buffer.alloc(0));
+  const empty = await importInto('none', [`s3://${Bucket}/yearly`]);
+  expect(empty.code).not.toBe(0);
+  expect(empty.stderr).toContain('yearly has no rows');
   const nothing = await importInto('none', [`s3://${Bucket}/month/`]);
   expect(nothing).toMatchObject({
     code: 1,

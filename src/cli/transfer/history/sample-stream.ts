@@ -1,7 +1,8 @@
 /**
- * Sends the ordinary samples of a step as one LoadColumns stream, so that the server writes them
- * directly as objects. Remote write still decides about everything else: markers, histograms, and
- * every part of a series of which the stream has not stored all samples.
+ * Sends the finite samples of one step of an import (steps.ts) as one LoadColumns stream, so that
+ * the server writes them directly as objects. Remote write still decides about everything else:
+ * staleness markers, histograms, and every part of a series of which the stream has not stored all
+ * samples.
  */
 import { decodeMetricSeries } from '../../../api/api.ts';
 import { BULK_ROWS_MIN } from '../../../base/limits/bulk.ts';
@@ -27,7 +28,10 @@ const NANOS_PER_MS = 1e6;
 const NAME_LENGTH = 16;
 const BEGIN = { file: 0, rows: 0 };
 
-/** Resolves with the parts that still have to be written. The table must have keys. */
+/**
+ * Resolves with the parts that still have to be written. Some of their samples may be stored, so
+ * the table must not be append-only.
+ */
 export async function streamSamples(
   sender: SenderOptions,
   parts: readonly SeriesPart[],
@@ -74,6 +78,7 @@ function batchesOf(
     return {
       columns: [{ bytes, ids, origin: { Origin: origin, Positions } }],
       records: ids.length,
+      // The index of the part takes the place of a line number.
       sourceOf: (id) => new RowSource('', id, ''),
       positionOf: (id) => id,
       faults: [],
@@ -83,7 +88,7 @@ function batchesOf(
   });
 }
 
-/** Adds the samples up to the first that is not an ordinary one. Returns whether there is none. */
+/** Stops at the first sample that needs remote write. Returns whether it has added all. */
 function addSamples(writer: ColumnWriter, { labels, samples }: SeriesPart, id: number): boolean {
   const series = decodeMetricSeries(new ProtobufCursor(bufferOf(labels)), labels.length);
   if (typeof series === 'string') return false;
