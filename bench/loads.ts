@@ -64,7 +64,8 @@ for (const devices of (listFlag('devices') ?? [2000]).map(Number)) {
     await Harness.run(async (harness) => {
       const history = { rows, devices, measures, order, directory: harness.directory };
       console.log(`data      ${rows} rows of ${devices} devices, ordered by ${order}`);
-      await writeHistory(history);
+      const needsCsv = ONLY.test('import CSV') || ONLY.test('batch load CSV');
+      await writeHistory(history, needsCsv ? ['parquet', 'csv'] : ['parquet']);
       await compare(harness, history, firstSeconds);
     });
   }

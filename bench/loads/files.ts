@@ -67,7 +67,7 @@ export const ORDERS = {
 const FILES = 12;
 const DAY_SECONDS = 86_400;
 
-export async function writeHistory(history: History): Promise<void> {
+export async function writeHistory(history: History, formats: readonly string[]): Promise<void> {
   const { rows, devices, measures, order, directory } = history;
   const ticks = Math.floor(rows / devices);
   const start = (Math.floor(Date.now() / 1000 / DAY_SECONDS) - 365) * DAY_SECONDS;
@@ -81,7 +81,7 @@ export async function writeHistory(history: History): Promise<void> {
       const select = `SELECT make_timestamp((${start} + tick * ${step}) * 1000000) AS time,
           'meter-' || i % ${devices} AS device, 'site-' || i % ${devices} % 40 AS site, ${values.join(', ')}
         FROM (SELECT ${ORDERS[order](ticks, devices)} AS i, i // ${devices} AS tick FROM range(${from}, ${until}) AS t (n))`;
-      for (const format of ['parquet', 'csv']) {
+      for (const format of formats) {
         mkdirSync(join(directory, format), { recursive: true });
         const path = join(directory, format, `${String(file).padStart(2, '0')}.${format}`);
         await readRows(duckDb, `COPY (${select}) TO '${path}'`);

@@ -5,7 +5,6 @@
  * read again.
  */
 import { assert } from '../../base/assert.ts';
-import { joined } from '../../base/bytes/bytes.ts';
 import { sumOf } from '../../base/numbers/arithmetic.ts';
 import type { ColumnBatch } from '../../codecs/columns/api.ts';
 import type { Batch, ImportPosition, RejectedRow } from './batch.ts';
@@ -56,6 +55,7 @@ export class RowStream {
   readonly #held: HeldBatch[] = [];
   /** The parts of the next request. */
   #parts: Uint8Array[] = [];
+  #body = new Uint8Array();
   #sequence = 0;
   #rows = 0;
   #reportedRows = 0;
@@ -76,7 +76,7 @@ export class RowStream {
   /** Resolves with false if the server does not take a stream. */
   async open(): Promise<boolean> {
     try {
-      const [outcome] = await this.#options.sender.post(joined([this.#question(0, false)]));
+      const [outcome] = await this.#options.sender.post(this.#bodyOf([this.#poll(0, false)]));
       return outcome?.Done === 0;
     } catch {
       return false;
@@ -121,7 +121,7 @@ export class RowStream {
     this.#parts.push(encoder.encode(`${JSON.stringify(header)}\n`), bytes);
   }
 
-  #question(Sequence: number, IsLast: boolean): Uint8Array {
+  #poll(Sequence: number, IsLast: boolean): Uint8Array {
     const header = { ...this.#header, Sequence, Received: this.#received, IsLast, Bytes: 0 };
     return encoder.encode(`${JSON.stringify(header)}\n`);
   }
@@ -129,9 +129,8 @@ export class RowStream {
   /** Sends the parts, and asks until the server takes more, or has finished. */
   async #exchange(parts: Uint8Array[], sequence: number, isLast: boolean): Promise<void> {
     for (let isOver = false; !isOver; ) {
-      const progress = await this.#post(
-        joined([...parts.splice(0), this.#question(sequence, isLast)]),
-      );
+      const body = this.#bodyOf([...parts.splice(0), this.#poll(sequence, isLast)]);
+      const progress = await this.#post(body);
       const { Done = 0, Repeated = 0, Rejected = [], IsBusy } = progress;
       for (const { Row, Reason } of Rejected) this.#reasons.set(Row, Reason);
       this.#received += Rejected.length;
@@ -140,6 +139,18 @@ export class RowStream {
         await this.#report(this.#held.shift()!, Repeated);
       isOver = isLast ? this.#held.length === 0 : !IsBusy;
     }
+  }
+
+  /** Only one request is under way at a time, so all share their memory, and leave no garbage. */
+  #bodyOf(parts: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
+    const bytes = sumOf(parts, ({ length }) => length);
+    if (bytes > this.#body.length) this.#body = new Uint8Array(Math.max(bytes, REQUEST_BYTES_MAX));
+    let end = 0;
+    for (const part of parts) {
+      this.#body.set(part, end);
+      end += part.length;
+    }
+    return this.#body.subarray(0, end);
   }
 
   /** A request can be sent any number of times, because its batches are numbered. */

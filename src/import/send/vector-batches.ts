@@ -190,8 +190,9 @@ class SliceConverter {
     const isCopied =
       field.hasPlainNumbers && vector?.kind === (type === 'DOUBLE' ? 'double' : 'integer');
     if (!isCopied) return this.#converted(field, source, slice);
-    const cells = vector.cells.slice(2 * from, 2 * until);
-    if (type === 'DOUBLE' && !dropSignsOfZeros(new Float64Array(cells.buffer)))
+    const cells = vector.cells.subarray(2 * from, 2 * until);
+    const doubles = new Float64Array(cells.buffer, cells.byteOffset, until - from);
+    if (type === 'DOUBLE' && !dropSignsOfZeros(doubles))
       return this.#converted(field, source, slice);
     return { name, type, cells, hasValue: vector.hasValue?.slice(from, until) };
   }

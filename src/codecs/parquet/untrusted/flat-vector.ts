@@ -178,14 +178,14 @@ function copyEntries(
   entries: Int32Array,
   into: Int32Array,
 ): void {
-  const mask = width === 32 ? -1 : 2 ** width - 1;
+  const mask = width === 32 ? -1 : ~(-1 << width);
   // One read has all bits of a narrow code, unless the page ends within its four bytes.
   const lastWordAt = width > WORD_CODE_BITS_MAX ? -1 : view.byteLength - 4;
   for (let cell = 0, at = offset, shift = 0; cell < into.length; cell += 2) {
     const bits =
-      at <= lastWordAt ? view.getInt32(at, true) >>> shift : bitsAt(view, at, shift, width);
+      at <= lastWordAt ? view.getInt32(at, true) >> shift : bitsAt(view, at, shift, width) | 0;
     const code = bits & mask;
-    if (code < 0 || 2 * code >= entries.length)
+    if (code < 0 || code >= entries.length >> 1)
       throw new RangeError('a code exceeds its dictionary');
     into[cell] = entries[2 * code]!;
     into[cell + 1] = entries[2 * code + 1]!;
