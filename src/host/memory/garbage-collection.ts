@@ -3,19 +3,17 @@
  * so a thread with a small heap and large buffers would hold many times the memory that it uses.
  */
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
-import { measureMemory, runInNewContext } from 'node:vm';
+import { runInNewContext } from 'node:vm';
 
 let collect: (() => void) | undefined;
 /** The least memory that was in use since the last forced collection. */
 let liveBytes = 0;
 
-/** If garbage grows by this factor while a collection is only requested, one is forced. */
-const OVERDUE_FACTOR = 1.5;
-let isRequested = false;
-
 /** Runs a full collection if the heap and its buffers have grown by this much since the last one. */
 export function collectGarbageAfter(grownBytes: number): void {
-  if (garbageBytes() < grownBytes) return;
+  const bytes = usedBytes();
+  liveBytes = Math.min(liveBytes, bytes);
+  if (bytes - liveBytes < grownBytes) return;
   if (collect === undefined) {
     // The flag only affects contexts that are created afterwards.
     setFlagsFromString('--expose-gc');
@@ -23,35 +21,6 @@ export function collectGarbageAfter(grownBytes: number): void {
   }
   collect();
   liveBytes = usedBytes();
-}
-
-/**
- * Like collectGarbageAfter(), but lets V8 collect in the next turns of the event loop. A forced
- * collection also discards the optimized code for every class that has no instance at that moment,
- * so a thread that runs one job after another would compile its loops again for each.
- */
-export function requestCollectionAfter(grownBytes: number): void {
-  if (isRequested) collectGarbageAfter(grownBytes * OVERDUE_FACTOR);
-  if (isRequested || garbageBytes() < grownBytes) return;
-  isRequested = true;
-  // Measuring needs a collection, and is the only way to ask for an ordinary, unforced one.
-  // Node.js warns that the function is experimental, which is of no use to an operator.
-  const { emitWarning } = process;
-  process.emitWarning = () => {};
-  const measuring = measureMemory({ execution: 'eager' });
-  process.emitWarning = emitWarning;
-  const done = (): void => {
-    isRequested = false;
-    liveBytes = usedBytes();
-  };
-  measuring.then(done, done);
-}
-
-/** Returns the growth since the last collection. */
-function garbageBytes(): number {
-  const bytes = usedBytes();
-  liveBytes = Math.min(liveBytes, bytes);
-  return bytes - liveBytes;
 }
 
 function usedBytes(): number {
@@ -64,10 +33,10 @@ const IDLE_MS = 100;
 
 /**
  * An idle thread collects nothing by itself, and would keep the buffers of its last job. Returns a
- * function to call after each job. A pause after a job then leads to requestCollectionAfter(bytes).
+ * function to call after each job. A pause after a job then leads to collectGarbageAfter(bytes).
  */
 export function collectGarbageWhenIdle(bytes: number): () => void {
-  const timer = setTimeout(() => requestCollectionAfter(bytes), IDLE_MS).unref();
+  const timer = setTimeout(() => collectGarbageAfter(bytes), IDLE_MS).unref();
   return () => void timer.refresh();
 }
 

@@ -7,8 +7,8 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { assertDefined } from '../../base/assert.ts';
 import { openEngine, readRows } from '../../engine/api.ts';
 import {
+  collectGarbageAfter,
   collectGarbageWhenIdle,
-  requestCollectionAfter,
 } from '../../host/memory/garbage-collection.ts';
 import { joinMemoryBudget, processMemoryLimit } from '../../host/memory/thread-memory.ts';
 import { saveCompileCache } from '../../host/process/compiler.ts';
@@ -30,6 +30,11 @@ import { writeSealJob } from './write-seal-job.ts';
 const GARBAGE_BYTES = 24 * 1024 * 1024;
 const GARBAGE_BYTES_MAX = 96 * 1024 * 1024;
 const GARBAGE_SHARE = 1 / 48;
+/**
+ * A forced collection discards the optimized code of every class that has no instance, so each job
+ * would compile its loops again. A load thread allows enough garbage for V8 to collect first.
+ */
+const LOAD_GARBAGE_FACTOR = 3;
 
 const port = assertDefined(parentPort, 'the port of the sealing thread');
 const settings = workerData as SealThreadData;
@@ -46,7 +51,7 @@ joinMemoryBudget('sealing', { engine });
 /** The thread of a bulk load ends with the load, so it may keep its memory until then. */
 const memory = settings.isForLoads ? newJobMemory() : undefined;
 const pins = new PinClient(send);
-const noteJobEnded = collectGarbageWhenIdle(GARBAGE_BYTES / 4);
+const noteJobEnded = settings.isForLoads ? () => {} : collectGarbageWhenIdle(GARBAGE_BYTES / 4);
 
 function send(message: FromSealThread): void {
   post(port, message);
@@ -55,7 +60,8 @@ function send(message: FromSealThread): void {
 function checkpoint(): void {
   if (Atomics.load(abandon, 0) === 1) throw new SealAbandoned();
   const share = Math.min(GARBAGE_BYTES_MAX, processMemoryLimit() * GARBAGE_SHARE);
-  requestCollectionAfter(Math.max(GARBAGE_BYTES, share));
+  const factor = settings.isForLoads ? LOAD_GARBAGE_FACTOR : 1;
+  collectGarbageAfter(factor * Math.max(GARBAGE_BYTES, share));
 }
 
 async function handle(message: ToSealThread): Promise<void> {
