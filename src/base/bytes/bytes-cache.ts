@@ -111,6 +111,11 @@ export class BytesCache<Item> {
     return item;
   }
 
+  /** Returns its memory to the budget, which otherwise keeps it until all caches are full. */
+  clear(): void {
+    this.#account.clear();
+  }
+
   #isSame(entry: number, view: DataView, at: number, length: number): boolean {
     const range = this.#entries[entry * ENTRY_INTS + RANGE]!;
     const chunk = this.#chunks[this.#entries[entry * ENTRY_INTS + CHUNK]!]!;

@@ -91,6 +91,8 @@ export class LoadRun {
   /** The end of the rows that have been read. */
   #position: LoadPosition | undefined;
   #steppedMs: number;
+  /** Files with the same columns share it, because it remembers their series. */
+  #converter: { readonly columns: string; readonly rows: ModelRows } | undefined;
 
   constructor(task: BatchLoadEntry, deps: LoadDeps, signal: AbortSignal) {
     this.#task = task;
@@ -139,6 +141,7 @@ export class LoadRun {
       if (error instanceof BucketError) await this.#load.flush();
       throw error;
     } finally {
+      this.#converter?.rows.forgetSeries();
       await this.#load.close();
     }
   }
@@ -181,6 +184,7 @@ export class LoadRun {
       this.#position = before ?? { key, etag, bytes: head.bytes, lines: head.lines };
       if (before === undefined) this.#ledger.open.counts.bytesMetered += head.bytes;
       const rows = this.#rowsOf(plan, head, unloaded);
+      rows.forgetErrors();
       // After a bucket failure, reading resumes after the last row.
       const problem = await this.#readUnchanged(file, () => this.#readFrom(file, head, rows));
       if (problem !== undefined) return this.#giveUp(file, problem);
@@ -219,7 +223,10 @@ export class LoadRun {
   }
 
   #rowsOf(plan: LoadPlan, head: FileHead, unloaded: UnloadedFile | undefined): ModelRows {
-    return new ModelRows({
+    const columns = JSON.stringify([plan, head.columns, head.format, [...(unloaded?.fixed ?? [])]]);
+    if (this.#converter?.columns === columns) return this.#converter.rows;
+    this.#converter?.rows.forgetSeries();
+    const rows = new ModelRows({
       plan,
       header: head.columns,
       fixed: unloaded?.fixed,
@@ -229,6 +236,8 @@ export class LoadRun {
         errors.push({ reason, lines });
       },
     });
+    this.#converter = { columns, rows };
+    return rows;
   }
 
   async #readFrom(

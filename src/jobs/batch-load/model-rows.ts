@@ -30,7 +30,8 @@ import type { LoadPlan } from './load-plan.ts';
 
 /** What the rows with the same dimensions and the same measure name column share. */
 interface RowSeries {
-  readonly dimensions: BuiltRecord['Dimensions'];
+  /** The size of the names and values of its dimensions. */
+  readonly textBytes: number;
   /** The text of the measure name column, if there is one. */
   readonly measureName: string | undefined;
   /** The mappings that apply to the rows, and the series of each one that has had a record. */
@@ -71,7 +72,7 @@ const ROWS_PER_TURN_MAX = 1000;
 const VALUES_PER_TURN = 20_000;
 /** The fixed cost of a record, in values. */
 const RECORD_VALUES = 10;
-/** The heap memory of a dimension or of an encoded series, without its text. */
+/** The heap memory of a RowSeries or of an EncodedSeries, without its text. */
 const OBJECT_BYTES = 200;
 
 export class ModelRows {
@@ -81,6 +82,9 @@ export class ModelRows {
   readonly rowsPerTurn: number;
   readonly #options: ModelRowsOptions;
   readonly #columns: CsvColumns<BoundField, RowSeries>;
+  readonly #series = new BytesCache<RowSeries>(seriesCaches, ({ measures, textBytes }, account) =>
+    account.charge(OBJECT_BYTES + measures.length * (OBJECT_BYTES + textBytes)),
+  );
   readonly #timeAt: number;
   /** The series columns: their positions, or their constant values if they are not in the file. */
   readonly #seriesSources: readonly (number | string)[];
@@ -116,9 +120,7 @@ export class ModelRows {
       timeAt: this.#timeAt,
       seriesFields: this.#seriesSources.filter((source) => typeof source === 'number'),
       quote: QUOTE,
-      seriesCache: new BytesCache<RowSeries>(seriesCaches, (series, account) =>
-        account.charge(heapBytesOf(series)),
-      ),
+      seriesCache: this.#series,
       readTime: (bytes, start, end) => this.#readTime(bytes, start, end, this.writer.time),
       readValue: (reader, field) => this.#readValue(reader, field),
       readSeries: (reader) => this.#readSeries(reader),
@@ -136,6 +138,16 @@ export class ModelRows {
   /** It must be called when the reader has got further bytes, or is another one. */
   forgetRows(): void {
     this.#columns.forgetRows();
+  }
+
+  /** Makes later errors quote values of later rows. */
+  forgetErrors(): void {
+    this.#reasons.clear();
+  }
+
+  /** Frees the memory in which it remembers series. */
+  forgetSeries(): void {
+    this.#series.clear();
   }
 
   /** Adds the records of the reader's row to the writer. Returns their number, with rejected ones. */
@@ -161,7 +173,10 @@ export class ModelRows {
       if (!this.#columns.addValue(reader, field))
         return this.#reject(reader, this.#valueError(reader, field));
     if (this.writer.isRowEmpty) return 0;
-    series.encoded[at] ??= new EncodedSeries(name ?? series.measureName ?? '', series.dimensions);
+    series.encoded[at] ??= new EncodedSeries(
+      name ?? series.measureName ?? '',
+      this.#dimensionsOf(reader),
+    );
     const error = this.writer.endRow(series.encoded[at], reader.line);
     return error === undefined ? 1 : this.#reject(reader, error);
   }
@@ -190,24 +205,30 @@ export class ModelRows {
 
   #readSeries(reader: CsvReader): RowSeries {
     const { plan } = this.#options;
-    const texts = this.#seriesSources.map((source) =>
-      typeof source === 'number' ? this.#textOf(reader, source) : source || undefined,
-    );
-    const dimensions = plan.dimensions.flatMap(({ name: Name }, at) =>
-      texts[at] === undefined ? [] : [{ Name, Value: texts[at] }],
-    );
+    const dimensions = this.#dimensionsOf(reader);
     const column = plan.measureNameColumn;
-    const measureName = column === undefined ? undefined : (texts.at(-1) ?? '');
+    const measureName =
+      column === undefined ? undefined : (this.#seriesText(reader, plan.dimensions.length) ?? '');
     let error = dimensions.length === 0 ? NO_DIMENSION : undefined;
     if (measureName === '') error ??= `The measure name column '${column}' is empty.`;
     else if (measureName !== undefined) error ??= measureNameError(measureName);
     // A valid model does not mix mappings for all rows with those for one measure name.
     const measures = this.#measures.get(measureName) ?? this.#measures.get(undefined) ?? [];
-    return { dimensions, measureName, measures, encoded: [], error };
+    const textBytes = sumOf(dimensions, ({ Name, Value }) => Name.length + Value.length);
+    return { textBytes, measureName, measures, encoded: new Array(measures.length), error };
   }
 
-  /** Returns undefined for a missing string. */
-  #textOf(reader: CsvReader, field: number): string | undefined {
+  #dimensionsOf(reader: CsvReader): BuiltRecord['Dimensions'] {
+    return this.#options.plan.dimensions.flatMap(({ name: Name }, at) => {
+      const Value = this.#seriesText(reader, at);
+      return Value === undefined ? [] : [{ Name, Value }];
+    });
+  }
+
+  /** Returns the value of one of the series columns, or undefined if it is missing. */
+  #seriesText(reader: CsvReader, at: number): string | undefined {
+    const field = this.#seriesSources[at]!;
+    if (typeof field === 'string') return field || undefined;
     const [start, end] = [reader.starts[field]!, reader.ends[field]!];
     const isQuoted = end === start && reader.bytes[start - 1] === QUOTE.charCodeAt(0);
     return end > start || (isQuoted && this.#options.hasEmptyTexts)
@@ -271,13 +292,6 @@ export class ModelRows {
     }
     return reason;
   }
-}
-
-function heapBytesOf({ dimensions, measures }: RowSeries): number {
-  const textBytes = sumOf(dimensions, ({ Name, Value }) => Name.length + 2 * Value.length);
-  return (
-    (1 + measures.length) * textBytes + (1 + dimensions.length + measures.length) * OBJECT_BYTES
-  );
 }
 
 const DASH = 0x2d;
