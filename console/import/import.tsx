@@ -20,11 +20,14 @@ import {
   type FileStore,
   findClash,
   locationOf,
+  type OverlapChoice,
+  OverlappingFiles,
   type RejectedRow,
   RowSender,
+  recognizeFiles,
   type SourceHints,
-  type StoredFiles,
   sendImport,
+  skippedRows,
   surveyMapping,
   withFileNames,
 } from '../../src/import/send/api.ts';
@@ -45,6 +48,7 @@ import { hasNextFiles, showNextFiles } from './dropped-file.ts';
 import { Ignored } from './ignored.tsx';
 import { ImportedSpan } from './imported-span.ts';
 import { ShortRows, Unreadable } from './layout-choices.tsx';
+import { Overlap } from './overlap.tsx';
 import { Preview, withRole } from './preview.tsx';
 import { NOTHING, Progress, withRows } from './progress.tsx';
 import { NO_HINTS, Questions } from './questions.tsx';
@@ -167,12 +171,7 @@ function Import({ survey }: { survey: DroppedFiles }) {
         <Sending
           start={async (controls) => {
             await ensureTable(target, mapping, options.value);
-            const { store, source } = rowsOf(
-              survey,
-              { ...target, query: queryTexts },
-              mapping,
-              apart.value.dimension,
-            );
+            const { store, source } = rowsOf(survey, mapping, apart.value.dimension);
             const onBatch = (batch: Batch) => imported.add(batch);
             return await importRows(target, controls, { store, source: { ...source, onBatch } });
           }}
@@ -376,6 +375,7 @@ function Zone({ survey, mapping: { time, measures }, hints }: ZoneProps) {
 }
 
 interface ImportControls {
+  readonly overlap: OverlapChoice;
   readonly signal: AbortSignal;
   readonly onDone: (rows: DoneRows) => void;
 }
@@ -401,19 +401,20 @@ function Sending({ start, show, rows, ...from }: SendingProps) {
     button.current?.focus({ preventScroll: true });
     return () => stopping.current.abort();
   }, []);
-  const run = async () => {
+  const run = async (overlap: OverlapChoice) => {
     state.value = 'running';
     outcome.value = NOTHING;
     const onDone = (done: DoneRows) => {
       outcome.value = withRows(outcome.value, done);
     };
     try {
-      finished.current = await start({ signal: stopping.current.signal, onDone });
+      finished.current = await start({ overlap, signal: stopping.current.signal, onDone });
       state.value = 'done';
     } catch (error) {
       state.value = error as Error;
     }
   };
+  if (state.value instanceof OverlappingFiles) return <Overlap error={state.value} choose={run} />;
   const { stored, repeated, errors } = outcome.value;
   return (
     <>
@@ -424,7 +425,7 @@ function Sending({ start, show, rows, ...from }: SendingProps) {
         </p>
       )}
       {(state.value === 'ready' || state.value instanceof Error) && (
-        <button ref={button} type="button" class="primary" onClick={run}>
+        <button ref={button} type="button" class="primary" onClick={() => run({})}>
           Import {rowsText(rows)}
         </button>
       )}
@@ -453,14 +454,9 @@ function RejectedRows({ rows, positionUnit, isOneFile }: RejectedRowsProps) {
 }
 
 /** Returns what an import reads. `dimension` distinguishes the rows of different files. */
-function rowsOf(
-  { store, files }: DroppedFiles,
-  table: StoredFiles,
-  mapping?: Mapping,
-  dimension?: string,
-) {
+function rowsOf({ store, files }: DroppedFiles, mapping?: Mapping, dimension?: string) {
   if (mapping === undefined || dimension === undefined) {
-    return { store, source: { files, mapping, table } };
+    return { store, source: { files, mapping } };
   }
   // Drop constant dimensions, which were only added because a record needs at least one.
   const own = Object.entries(mapping.dimensions).filter(
@@ -468,25 +464,36 @@ function rowsOf(
   );
   const dimensions = { ...Object.fromEntries(own), [dimension]: dimension };
   const named = withFileNames(files, dimension);
-  return { store, source: { files: named, mapping: { ...mapping, dimensions }, table } };
+  return { store, source: { files: named, mapping: { ...mapping, dimensions } } };
 }
 
 async function importRows(
-  to: Parameters<typeof senderOptions>[0],
-  { signal, onDone }: ImportControls,
+  target: Parameters<typeof senderOptions>[0],
+  { overlap, signal, onDone }: ImportControls,
   { store, source }: { readonly store: FileStore; readonly source: BatchSource },
 ): Promise<FinishedImport> {
-  const { database, table } = to;
+  // Each attempt to replace an import is a transaction of its own.
+  const to = overlap.replace ? { ...target, load: newLoadId() } : target;
+  const { database, table, load } = to;
+  const stored = { database, table, query: queryTexts, call };
+  const files = await recognizeFiles(store, { ...source, ...overlap, table: stored, load });
+  const repeated = skippedRows(files ?? []);
+  onDone({ place: { file: 0, rows: 0 }, stored: 0, repeated, rejected: [], empty: 0 });
+  const recognized = files && { table: stored, files };
   const options = senderOptions(to, signal);
   const [sender, streams] = [new RowSender(options), options];
-  await sendImport(store, source, {
-    name: to.load,
-    connections: CONNECTIONS,
-    sender,
-    streams,
-    signal,
-    onDone,
-  });
+  await sendImport(
+    store,
+    { ...source, recognized },
+    {
+      name: to.load,
+      connections: CONNECTIONS,
+      sender,
+      streams,
+      signal,
+      onDone,
+    },
+  );
   // Do not switch to the table if the user has closed the dialog.
   signal.throwIfAborted();
   chosenTable.value = { database, table };

@@ -110,7 +110,7 @@ export {
 } from './log/compatibility.ts';
 export { type CatalogMetadata, operationsOfEntry } from './log/operation-log.ts';
 export { missingTable } from './missing.ts';
-export type { ChangesStaged, TransactionEnded } from './operations.ts';
+export type { ChangesStaged, ImportsRecorded, TransactionEnded } from './operations.ts';
 export {
   batchOf,
   type Commit,
@@ -144,6 +144,7 @@ export type {
   Tag,
   Tags,
 } from './tables/entries.ts';
+export { type BegunImport, decideImports } from './tables/imported-files.ts';
 export {
   type DescribedMetric,
   type MetricDescription,

@@ -87,6 +87,7 @@ function changeOf(
       return { kind: 'shards-added', shards: operation.shards };
     case 'shard-owned':
       return { kind: 'shard-owned', shard: operation.shard, owner: operation.owner };
+    case 'imports-recorded':
     case 'account-moved':
     case 'account-placed':
     case 'account-received':

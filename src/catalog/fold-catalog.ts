@@ -7,6 +7,7 @@
  */
 
 import { assert } from '../base/assert.ts';
+import type { TableId } from '../base/brand.ts';
 import { CHANGES_REMEMBERED_MAX, REPLACING_LOADS_MAX } from '../base/limits/write.ts';
 import { generationsOf } from '../tiles/api.ts';
 import { foldPlaced, foldReceived } from './accounts/fold-placement.ts';
@@ -23,12 +24,14 @@ import { changedAccount } from './fold-account.ts';
 import { withMark } from './log/format-mark.ts';
 import type {
   DatabaseGiven,
+  ImportsRecorded,
   MutationCommitted,
   OfAccount,
   Operation,
   TileSealed,
 } from './operations.ts';
 import { type AccountKey, type DatabaseEntry, OWN_ACCOUNT } from './tables/entries.ts';
+import { withImports, withoutImport } from './tables/imported-files.ts';
 import { withProgress, withRequest } from './tiles/erasures.ts';
 import { foldTiles } from './tiles/fold-tiles.ts';
 import type { EpochKey } from './tiles/read-set.ts';
@@ -81,13 +84,16 @@ export function foldCatalog(state: CatalogState, operation: Operation): CatalogS
     case 'tile-sealed': {
       checkReadSet(state, operation);
       const sealed = withSealedInserts(foldTiles(state, operation), operation);
-      return withReplacingLoads(foldExpiry(foldViews(sealed, operation), operation), operation);
+      const folded = foldExpiry(foldViews(sealed, operation), operation);
+      return withReplacingLoads(folded, operation.read?.table, operation.replacing);
     }
     case 'changes-staged':
       checkReadSet(state, operation);
       return foldStaged(state, operation);
     case 'mutation-committed':
       return foldMutation(state, wholeCommit(state, operation));
+    case 'imports-recorded':
+      return foldImports(state, operation);
     case 'insert-opened':
     case 'table-locked':
       return foldTransactions(state, operation);
@@ -127,14 +133,25 @@ function foldMutation(state: CatalogState, mutation: MutationCommitted): Catalog
   return withCompletion(withEffect(withUndoneImport(changed, mutation), mutation), mutation);
 }
 
+function foldImports(state: CatalogState, operation: ImportsRecorded): CatalogState {
+  const { table, begun, atMs } = operation;
+  const recorded = withTable(state, withImports(tableOf(state, table), operation));
+  const loads = begun.filter(({ replaces }) => replaces).map(({ load }) => load);
+  return loads.length === 0 ? recorded : withReplacingLoads(recorded, table, { loads, atMs });
+}
+
 function withSealedInserts(state: CatalogState, { read, changed }: TileSealed): CatalogState {
   if (state.inserts.open.length === 0 || read === undefined || changed === undefined) return state;
   return { ...state, inserts: withSealedRows(state.inserts, read.table, changed) };
 }
 
 /** Notes in the table's entry that imports have replaced rows. */
-function withReplacingLoads(state: CatalogState, { read, replacing }: TileSealed): CatalogState {
-  const table = read && state.tables.get(read.table);
+function withReplacingLoads(
+  state: CatalogState,
+  id: TableId | undefined,
+  replacing: TileSealed['replacing'],
+): CatalogState {
+  const table = id === undefined ? undefined : state.tables.get(id);
   if (table === undefined || replacing === undefined) return state;
   const loads = new Map(table.replacingLoads);
   for (const load of replacing.loads) loads.set(load, loads.get(load) ?? replacing.atMs);
@@ -169,6 +186,8 @@ function withEffect(state: CatalogState, { effect, atMs }: MutationCommitted): C
       const table = tableOf(state, effect.table);
       return withTable(state, { ...table, schema: table.schema.withoutMeasure(effect.name) });
     }
+    case 'import-undone':
+      return withTable(state, withoutImport(tableOf(state, effect.table), effect.load));
     default:
       return state;
   }

@@ -7,6 +7,7 @@
  */
 
 import type { DatabaseId, GenerationId, ShardId, TableId, TileId } from '../base/brand.ts';
+import type { ImportRecord } from '../base/rows/import-records.ts';
 import type { MsRange } from '../base/time/ms-ranges.ts';
 import type {
   DeletedRowsJson,
@@ -314,6 +315,8 @@ export type MutationEffect =
   | { readonly kind: 'measure-dropped'; readonly table: TableId; readonly name: string }
   /** All objects have values of the new type afterwards. The table must have no generation. */
   | { readonly kind: 'type-changed'; readonly change: TypeChange }
+  /** The table forgets the files of this import. */
+  | { readonly kind: 'import-undone'; readonly table: TableId; readonly load: string }
   /** The new objects replace the stored rows of these bins of a materialized view. */
   | { readonly kind: 'view-refreshed'; readonly refresh: RefreshCommitted };
 
@@ -382,6 +385,14 @@ export interface TransactionEnded extends TileCommit<'transaction-ended'> {
   readonly committed?: CommittedInsert;
   /** The times at which sealed rows of the read set's table become visible. */
   readonly changed?: readonly MsRange[];
+}
+
+/** Adds records of imported files, and notes which rows the imports of such records have stored. */
+export interface ImportsRecorded extends OperationOf<'imports-recorded'> {
+  readonly table: TableId;
+  readonly begun: readonly ImportRecord[];
+  readonly progress: readonly Pick<ImportRecord, 'load' | 'file' | 'stored'>[];
+  readonly atMs: number;
 }
 
 /** Claims bins of a materialized view for a refresh. */
@@ -585,7 +596,7 @@ export function operationsIn<Part extends SingleOperation>(
 }
 
 /** The operations on the rows of a table, which Catalog.commit() takes. */
-export type TableOperation = TileOperation | ChangesStaged | ProgressOperation;
+export type TableOperation = TileOperation | ChangesStaged | ImportsRecorded | ProgressOperation;
 export type Commit = TableOperation | Batch<TableOperation>;
 
 export type SingleOperation =

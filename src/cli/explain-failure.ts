@@ -39,7 +39,8 @@ export function explainFailure(error: unknown, server: ServerAddress): CommandEr
   if (reason instanceof Error) return explainFailure(reason, server);
   // The message about a file of the user names it.
   if (name === 'FileError') return new CommandError(EXIT.failed, message);
-  if (name === 'AmbiguousLines') return new CommandError(EXIT.usage, message);
+  if (name === 'AmbiguousLines' || name === 'OverlappingFiles')
+    return new CommandError(EXIT.usage, message);
   const { url, urlSource } = server;
   const where = urlSource === undefined ? url : `${url} (from ${urlSource})`;
   const connectionError = connectionErrorOf(error as Failure);

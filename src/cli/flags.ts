@@ -129,6 +129,8 @@ export interface ImportFlags extends EndpointFlags {
   readonly saveMapping?: string;
   readonly recordVersion?: string;
   readonly replace?: boolean;
+  readonly replaceImport?: string;
+  readonly asNew?: boolean;
   readonly undo?: string;
   readonly fileDimension?: string;
   readonly connections: string;

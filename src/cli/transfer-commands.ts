@@ -131,6 +131,8 @@ function addStoring(files: Command): Command {
       '--record-version <number>',
       'version for all rows; a higher version replaces stored rows',
     )
+    .option('--replace-import <ids>', 'replace the rows of earlier files in an append-only table')
+    .option('--as-new', 'append files although they share rows with earlier imports')
     .option('--undo <id>', 'undo an import or batch load task, deleting the rows it wrote')
     .option('--connections <count>', 'number of concurrent requests', '8')
     .option(

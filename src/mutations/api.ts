@@ -7,7 +7,12 @@ export type { RowsChange } from './change-rows.ts';
 export { scheduledQueriesError } from './dependent-queries.ts';
 export { planWithCompanions } from './plan/companion-changes.ts';
 export type { Mutation } from './plan/plan-mutation.ts';
-export { planReplacement, planRollback, planUnusedMeasure } from './plan/plan-mutation.ts';
+export {
+  planReplacedFiles,
+  planReplacement,
+  planRollback,
+  planUnusedMeasure,
+} from './plan/plan-mutation.ts';
 export type { RowTimes } from './plan/selected-rows.ts';
 export { superseded } from './replacement.ts';
 export type { Decision, TableMutationOptions } from './table-mutation.ts';

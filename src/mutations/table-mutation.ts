@@ -16,6 +16,7 @@ import {
   MUTATION_ROUND_OBJECTS_MAX,
   MUTATION_ROUND_ROWS_MAX,
 } from '../base/limits/write.ts';
+import { sumOf } from '../base/numbers/arithmetic.ts';
 import { type MsRange, msRangeOf } from '../base/time/ms-ranges.ts';
 import {
   ATTRIBUTE_COLUMN_FIRST,
@@ -373,13 +374,17 @@ function decide(
   { mutationId, atMs }: Stamp,
 ): Decision {
   const { kind, table, isPermanent, droppedMeasure, replacement, typeChange } = change;
+  const undone = state.tables
+    .get(table.id)
+    ?.imports?.find(({ load }) => load === change.undoneLoad);
   const counts = stepRows.filter((_, at) => change.steps[at]?.kind !== 'check');
-  const [rows = 0, restoredRows = 0] = counts;
+  const [rows = 0, ...restored] = counts;
+  const restoredRows = sumOf(restored, (count) => count);
   const done = { kind: 'mutation-committed', rows, atMs, mutationId, tiles } as const;
   if (
     tiles.length === 0 &&
     !isPermanent &&
-    (droppedMeasure ?? replacement ?? typeChange) === undefined
+    (droppedMeasure ?? replacement ?? typeChange ?? undone) === undefined
   ) {
     return { rows, restoredRows, isEmpty: true, commit: done };
   }
@@ -389,6 +394,7 @@ function decide(
     ...(typeChange && { effect: { kind: 'type-changed', change: typeChange } }),
     ...(isPermanent && { effect: { kind: 'erasure', table: table.id } }),
     ...(kind === 'undo-import' && { restoredRows }),
+    ...(undone && { effect: { kind: 'import-undone', table: table.id, load: undone.load } }),
     ...(droppedMeasure !== undefined && {
       effect: { kind: 'measure-dropped', table: table.id, name: droppedMeasure },
     }),

@@ -10,6 +10,7 @@ import { INSERT_UNDONE_MEASURES_MAX } from '../base/limits/batch-load.ts';
 import { larger, smaller } from '../base/numbers/arithmetic.ts';
 import { msRangeOf } from '../base/time/ms-ranges.ts';
 import { ALL_TIMES } from '../base/types.ts';
+import type { LoadOptions } from '../bulk/api.ts';
 import type { TableEntry } from '../catalog/api.ts';
 import { openInsert } from '../catalog/api.ts';
 import type { Ingest, RecordBatch, WriteSettings } from '../ingest/api.ts';
@@ -52,6 +53,20 @@ export class AppendedRows {
     this.#log = log;
   }
 
+  /** The options that make a BulkLoad write these rows. */
+  get loadOptions(): Pick<
+    LoadOptions,
+    'ingest' | 'settings' | 'signal' | 'onWriting' | 'onWritten'
+  > {
+    return {
+      ingest: this,
+      settings: this.settings,
+      signal: this.signal,
+      onWriting: (times) => this.#noteTimes(times),
+      onWritten: (rows, repeated) => this.#noteWritten(rows, repeated),
+    };
+  }
+
   /** Like Ingest.write(). It must not be called after count(). */
   async write(batch: RecordBatch, accountId: string): ReturnType<Ingest['write']> {
     const { catalog, ingest } = this.#deps;
@@ -63,15 +78,15 @@ export class AppendedRows {
     const names = this.#unrecordedMeasures(batch, insert?.newMeasures ?? []);
     if (names.length > 0) await this.#log.addMeasures(this.#id, names);
     if (batch.settings.isCheck) return await ingest.write(batch, accountId);
-    if (batch.records > 0) this.noteTimes(timesOf(batch));
+    if (batch.records > 0) this.#noteTimes(timesOf(batch));
     const outcome = await ingest.write(batch, accountId);
     const rejected = outcome.kind === 'rejected' ? outcome.rejected.length : 0;
-    this.noteWritten(batch.records - rejected, outcome.repeated);
+    this.#noteWritten(batch.records - rejected, outcome.repeated);
     return outcome;
   }
 
-  /** It must be called before rows of these times are stored by other means than write(). */
-  noteTimes({ minTime, maxTime }: { readonly minTime: bigint; readonly maxTime: bigint }): void {
+  /** It must be called before rows of these times are stored. */
+  #noteTimes({ minTime, maxTime }: { readonly minTime: bigint; readonly maxTime: bigint }): void {
     const { fromTime = minTime, untilTime = maxTime } = this.times ?? {};
     this.times = {
       fromTime: smaller(fromTime, minTime) as Nanos,
@@ -80,7 +95,7 @@ export class AppendedRows {
   }
 
   /** It must be called when such rows are durable. `repeated` of them were equal to stored ones. */
-  noteWritten(rows: number, repeated: number): void {
+  #noteWritten(rows: number, repeated: number): void {
     this.written += rows;
     this.#hasRepeated ||= repeated > 0;
   }

@@ -24,7 +24,7 @@ import type {
   ChangesStaged,
   Commit,
   MutationCommitted,
-  TransactionEnded,
+  TableOperation,
 } from '../catalog/api.ts';
 import { batchOf, stagingOperations, untilInsertsEnd, withStaged } from '../catalog/api.ts';
 import type { ReachCrashPoint } from '../maintenance/api.ts';
@@ -50,10 +50,12 @@ export interface CommitContext {
   /** How long each piece of SQL may wait for a query worker. */
   readonly queueMsMax?: number | undefined;
   /**
-   * Returns the operation that commits appended rows in the same record, given the number of
+   * Returns the operations that commit appended rows in the same record, given the number of
    * changed rows.
    */
-  readonly alongside?: ((state: CatalogState, rows: number) => TransactionEnded) | undefined;
+  readonly alongside?:
+    | ((state: CatalogState, rows: number) => readonly TableOperation[])
+    | undefined;
 }
 
 /**
@@ -224,7 +226,7 @@ class ChangeCommit {
       if (at === 0 && key !== undefined) return this.#withoutStagedTiles({ ...commit, key }, state);
       return isEmpty ? [] : this.#withoutStagedTiles(commit, state);
     });
-    const batch = batchOf([...(alongside ? [alongside(state, rows)] : []), ...commits]);
+    const batch = batchOf([...(alongside?.(state, rows) ?? []), ...commits]);
     if (batch === undefined || this.#deps.catalog.fitsRecord(batch)) return { ...found, batch };
     return { ...found, prepare: () => this.#stage(decisions, stamp.atMs) };
   }

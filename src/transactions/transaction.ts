@@ -11,7 +11,13 @@
 
 import { assert } from '../base/assert.ts';
 import type { LogIndex } from '../base/brand.ts';
-import type { CatalogState, OpenInsert, TableEntry } from '../catalog/api.ts';
+import {
+  batchOf,
+  type CatalogState,
+  type ImportsRecorded,
+  type OpenInsert,
+  type TableEntry,
+} from '../catalog/api.ts';
 import type { Mutation } from '../mutations/api.ts';
 import type { AppendDeps } from './appended-rows.ts';
 import { AppendedRows } from './appended-rows.ts';
@@ -40,6 +46,8 @@ export interface AppendOptions {
    * gives it its name, and an abort discards it.
    */
   readonly publish?: () => Promise<void>;
+  /** Returns the records of the files that the rows come from, which are committed with them. */
+  readonly recordImports?: (state: CatalogState) => ImportsRecorded;
 }
 
 export class Transaction {
@@ -52,6 +60,7 @@ export class Transaction {
   #insert: OpenInsert | undefined;
   #appended: AppendedRows | undefined;
   #change: { readonly mutation: Mutation; readonly queueMsMax: number | undefined } | undefined;
+  #recordImports: AppendOptions['recordImports'];
   #hasAltered = false;
   #countsEqualRows = false;
 
@@ -84,6 +93,7 @@ export class Transaction {
     assert(this.#insert === undefined, 'a transaction appends to one table');
     const { isUpsert, read, publish, countsEqualRows = false } = options;
     this.#countsEqualRows = countsEqualRows;
+    this.#recordImports = options.recordImports;
     const { id, log, retry } = this.#context;
     const { catalog, member, catalogBarrier } = this.#deps;
     // Older members would store the rows without the id that undoes them.
@@ -126,8 +136,10 @@ export class Transaction {
     const ending =
       appended === undefined
         ? undefined
-        : (state: CatalogState, changed: number) =>
-            log.commitOfInsert(state, id, appended + changed);
+        : (state: CatalogState, changed: number) => [
+            log.commitOfInsert(state, id, appended + changed),
+            ...(this.#recordImports ? [this.#recordImports(state)] : []),
+          ];
     let committed: Committed = { id, rows: 0, restoredRows: 0 };
     if (this.#change !== undefined) {
       if (ending) catalog.compatibility.require('batches');
@@ -135,7 +147,7 @@ export class Transaction {
       const context = { ...this.#context, queueMsMax, alongside: ending };
       committed = await commitMutation(mutation, context, this.#deps);
     } else if (ending !== undefined) {
-      if (!(await catalog.commit((state) => ending(state, 0)))) throw interrupted();
+      if (!(await catalog.commit((state) => batchOf(ending(state, 0))))) throw interrupted();
     } else await this.#rememberKey();
     this.#insert = undefined;
     return committed.id === id

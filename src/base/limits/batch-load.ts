@@ -80,3 +80,17 @@ export const INSERT_SERIES_BYTES_MAX = 8 * 1024 * 1024;
 export const DRY_RUN_ROWS_MAX = 6_000_000;
 /** Stored rows that it downloads for that. If there are more, it says so. */
 export const DRY_RUN_STORED_ROWS_MAX = 1_000_000;
+
+// --- records of imports ---
+
+/**
+ * Size of the records that an append-only table keeps of its imported files, which is enough for
+ * about 10,000 files. Those that were imported longest ago are forgotten. @public
+ */
+export const IMPORT_RECORDS_BYTES_MAX = 4 * 1024 * 1024;
+/** Records of one growing file. The earlier ones are merged. @public */
+export const IMPORT_RECORDS_PER_FILE_MAX = 8;
+/** Ranges of stored rows in one record. Each rejected row begins a further one. @public */
+export const IMPORT_RANGES_MAX = 500;
+/** Files in one request that records imports, and in one import that replaces others. @public */
+export const IMPORT_FILES_AT_ONCE_MAX = 500;

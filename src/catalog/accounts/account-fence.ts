@@ -31,6 +31,7 @@ function changedAccounts(
     case 'objects-added':
       return operation.tiles.map(ofTile);
     case 'changes-staged':
+    case 'imports-recorded':
       return [ofTable(operation.table)];
     case 'mutation-committed': {
       const entry = operation.staged === undefined ? undefined : staged.get(operation.staged);

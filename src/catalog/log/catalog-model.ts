@@ -16,7 +16,7 @@
  * (format-mark.ts). Older versions remain readable. Each also lacks what the ones listed above it
  * lack:
  *
- *  13   no staged changes, and not marked for release 0.7.0
+ *  13   no staged changes or records of imports, and not marked for release 0.7.0
  *  12   no downsampled views and no placements
  *  11   no table traits, calendar bins or retentions of databases
  *  10   no views
@@ -130,6 +130,7 @@ export const catalogModel: MetadataModel<CatalogState, CatalogRecord> = {
     'tile-sealed': 2,
     'rows-changed': 3,
     'changes-staged': 1,
+    'imports-recorded': 1,
     'tile-divided': 1,
     'tiles-merged': 2,
     'tiles-offloaded': 1,

@@ -85,6 +85,8 @@ const FEATURES = {
   'bulk-loads': { format: 11 },
   /** A mutation is recorded in parts, and then committed by one small operation. */
   'staged-changes': { format: 12 },
+  /** A table remembers the files whose rows it has appended. */
+  'import-records': { format: 12, refusal: `Imports are recorded ${UNRESTRICTED}` },
 } as const satisfies Record<string, Requirement>;
 
 export type Feature = keyof typeof FEATURES;

@@ -74,6 +74,7 @@ function encodeSingle(operation: SingleOperation): SingleRecord {
     case 'manifest-inlined':
     case 'manifest-dropped':
     case 'changes-staged':
+    case 'imports-recorded':
     case 'account-moved':
     case 'account-placed':
     case 'account-received':
@@ -119,6 +120,7 @@ function decodeSingle(record: SingleRecord): SingleOperation {
     case 'manifest-inlined':
     case 'manifest-dropped':
     case 'changes-staged':
+    case 'imports-recorded':
     case 'account-moved':
     case 'account-placed':
     case 'account-received':
@@ -197,6 +199,8 @@ function fieldOf(effect: MutationEffect): Partial<RowsChangedRecord> {
       return { droppedMeasure: { table: effect.table, name: effect.name } };
     case 'type-changed':
       return { typeChange: effect.change };
+    case 'import-undone':
+      return { undoneImport: { table: effect.table, load: effect.load } };
     case 'view-refreshed':
       return { refreshCommitted: effect.refresh };
     default:
@@ -237,7 +241,16 @@ function decodeProgress(record: RowsChangedRecord): RowsOperation | undefined {
 }
 
 function decodeMutation(record: RowsChangedRecord): RowsOperation {
-  const { v: _, id, purged, droppedMeasure, typeChange, refreshCommitted, ...fields } = record;
+  const {
+    v: _,
+    id,
+    purged,
+    droppedMeasure,
+    typeChange,
+    undoneImport,
+    refreshCommitted,
+    ...fields
+  } = record;
   const effect = effectOf(record);
   const { rows, mutationId, changed, restoredRows, staged, tiles, atMs, read } = fields;
   // Restores and moves write the record without anything that describes a statement.
@@ -252,9 +265,10 @@ function decodeMutation(record: RowsChangedRecord): RowsOperation {
 }
 
 function effectOf(record: RowsChangedRecord): MutationEffect | undefined {
-  const { purged, droppedMeasure, typeChange, refreshCommitted } = record;
+  const { purged, droppedMeasure, typeChange, undoneImport, refreshCommitted } = record;
   if (purged !== undefined) return { kind: 'erasure', table: purged };
   if (droppedMeasure) return { kind: 'measure-dropped', ...droppedMeasure };
   if (typeChange) return { kind: 'type-changed', change: typeChange };
+  if (undoneImport) return { kind: 'import-undone', ...undoneImport };
   return refreshCommitted && { kind: 'view-refreshed', refresh: refreshCommitted };
 }

@@ -70,10 +70,11 @@ export interface RowsChangedRecord
     RecordOf<'rows-changed'> {
   /** The mutation's `key`. */
   readonly id?: string;
-  /** A mutation has at most one of these four fields, which is its effect. */
+  /** A mutation has at most one of these five fields, which is its effect. */
   readonly purged?: TableId;
   readonly droppedMeasure?: { readonly table: TableId; readonly name: string };
   readonly typeChange?: TypeChange;
+  readonly undoneImport?: { readonly table: TableId; readonly load: string };
   readonly refreshCommitted?: RefreshCommitted;
   /** Each of the following fields makes the record another operation, which changes no tile. */
   readonly insertStep?:

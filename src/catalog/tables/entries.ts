@@ -4,6 +4,7 @@
  */
 import type { DatabaseId, TableId } from '../../base/brand.ts';
 import type { PersistentMap } from '../../base/collections/persistent-map.ts';
+import type { ImportRecord } from '../../base/rows/import-records.ts';
 import type { MsRange } from '../../base/time/ms-ranges.ts';
 import type { Materialization, ViewDefinition } from '../views/view.ts';
 import type { TableSchema } from './table-schema.ts';
@@ -97,6 +98,8 @@ export interface TableEntry {
   readonly expired?: readonly MsRange[] | undefined;
   /** The latest imports that have replaced rows, each with the time when it first did. */
   readonly replacingLoads?: readonly (readonly [load: string, atMs: number])[];
+  /** The files whose rows it has appended (imported-files.ts). */
+  readonly imports?: readonly ImportRecord[];
   /** Present if the latest mutation undid an import, which may have left columns without values. */
   readonly hasUndoneImport?: true;
 }

@@ -8,13 +8,12 @@
 import { ServiceError } from '../../base/errors.ts';
 import { larger, smaller } from '../../base/numbers/arithmetic.ts';
 import { ColumnReader, recordsOf } from '../../codecs/columns/api.ts';
-import { importBatches, type RejectedRow } from '../../import/send/api.ts';
+import { type BatchSource, importBatches, type RejectedRow } from '../../import/send/api.ts';
 import { RecordChecker } from '../../ingest/api.ts';
 import { ColumnLoads } from '../../jobs/api.ts';
 import { EXIT } from '../exit.ts';
 import { writeOut } from '../write-out.ts';
 import { type DryRunTarget, entryOf, readStoredRows } from './dry-run-target.ts';
-import type { ImportPlan } from './import-state.ts';
 import type { InputFiles } from './input-files.ts';
 import { rowsText } from './progress.ts';
 import { printErrors } from './rejected-rows.ts';
@@ -28,7 +27,7 @@ const CONFLICT = 'Another row has the same time, dimensions and measure name, bu
 
 export async function dryRun(
   inputs: InputFiles,
-  plan: ImportPlan,
+  plan: BatchSource,
   target: DryRunTarget,
 ): Promise<number> {
   const [seen, stored] = [new SeenRows(), new SeenRows()];
@@ -120,7 +119,7 @@ function ruleCheckOf(target: DryRunTarget) {
 
 async function timeRangeOf(
   inputs: InputFiles,
-  plan: ImportPlan,
+  plan: BatchSource,
 ): Promise<readonly [bigint, bigint] | undefined> {
   let range: readonly [bigint, bigint] | undefined;
   for await (const { columns } of importBatches(inputs, plan)) {

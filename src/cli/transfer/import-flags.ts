@@ -9,7 +9,7 @@ import {
   type NamedOrFixed,
   zoneNamed,
 } from '../../import/api.ts';
-import type { SourceHints } from '../../import/send/api.ts';
+import type { OverlapChoice, SourceHints } from '../../import/send/api.ts';
 import { CommandError, EXIT } from '../exit.ts';
 import type { ImportFlags } from '../flags.ts';
 
@@ -72,6 +72,10 @@ export function mappingHints(flags: ImportFlags): MappingHints {
     missing: listOf(flags.missing),
     notMissing: listOf(flags.notMissing),
   };
+}
+
+export function overlapChoice({ replaceImport, asNew }: ImportFlags): OverlapChoice {
+  return { replace: listOf(replaceImport), asNew };
 }
 
 export function mappingFrom(path: string): Mapping {

@@ -55,6 +55,8 @@ async function importMarkers(directory: string, state: ImportState, options: Run
     {
       ...options,
       target: markersOf(target),
+      table: options.table && { ...options.table, ...markersOf(target) },
+      overlap: { asNew: options.overlap.asNew },
       progressFile: `${progressFile}.markers`,
       rejectedFile: rejectedFile.replace(/(\.rejected)?(\.csv)?$/, '.markers$&'),
       settings: undefined,

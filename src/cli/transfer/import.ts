@@ -26,9 +26,10 @@ import type { ImportFlags } from '../flags.ts';
 import { openInputs } from './bucket-inputs.ts';
 import { printIgnored } from './describe-layout.ts';
 import type { DryRunTarget } from './dry-run-target.ts';
+import { importTable, recognize } from './earlier-imports.ts';
 import { findExported, type ImportableManifest, withWholeExports } from './export-manifest.ts';
 import { exportedFile } from './exported-file.ts';
-import { CONNECTIONS_MAX, sourceHints, usage, wholeNumber } from './import-flags.ts';
+import { CONNECTIONS_MAX, overlapChoice, sourceHints, usage, wholeNumber } from './import-flags.ts';
 import { importMetrics } from './import-metrics.ts';
 import {
   type ImportJob,
@@ -79,21 +80,22 @@ export async function storeFiles(
   const { paths: found, manifest } = findExported(inputs, paths);
   const target = targetOf(flags, manifest);
   const opened = await openAll(inputs, found, flags, manifest);
+  const client = writeClient(server);
+  const clients = { write: client, query: queryClient(findServer(flags, 'QUERY')) };
+  const table = server.url === 'aws' ? undefined : importTable(target, clients);
+  const overlap = overlapChoice(flags);
   if (flags.dryRun) {
     // It loads the write path of the server, which an import does not need.
     const { dryRun } = await import('./dry-run.ts');
     const found = await dryRunTarget(flags, target, manifest);
-    return await dryRun(
-      inputs,
-      await planOf(opened, { inputs, flags, target, manifest, shape: found.shape }),
-      found,
-    );
+    const plan = await planOf(opened, { inputs, flags, target, manifest, shape: found.shape });
+    const recognized = found.shape && table && (await recognize(inputs, plan, { table, overlap }));
+    return await dryRun(inputs, { ...plan, deliveries: recognized?.files }, found);
   }
   const own = `${target.database}.${target.table}`;
   const { progress: progressFile = progressFileOf(target) } = flags;
   const { rejected: rejectedFile = `${own}.rejected.csv` } = flags;
   keepSources(opened, { '--progress': progressFile, '--rejected': rejectedFile });
-  const client = writeClient(server);
   const existing = await findTable(client, target);
   if (existing === undefined && !flags.create && manifest?.table === undefined) {
     throw new CommandError(
@@ -117,14 +119,17 @@ export async function storeFiles(
     },
     mapping: explicitMapping(flags, manifest),
   });
-  const run = (sql: string) => rowsOf(queryClient(findServer(flags, 'QUERY')), sql);
-  const kept = existing && readImportState(progressFile, jobOf(existing.CreationTime));
+  const run = (sql: string) => rowsOf(clients.query, sql);
+  // An import that replaces others is one transaction, so nothing of it is left to resume.
+  const mayResume = existing !== undefined && flags.replaceImport === undefined;
+  const kept = mayResume ? readImportState(progressFile, jobOf(existing.CreationTime)) : undefined;
   const state = kept ?? (await begin());
   const options = {
     inputs,
     client,
     target,
-    query: server.url === 'aws' ? undefined : run,
+    table,
+    overlap,
     connections,
     progressFile,
     rejectedFile,
@@ -140,8 +145,7 @@ export async function storeFiles(
     const plan = await planOf(opened, { inputs, flags, target, manifest, shape });
     // The real service knows no order of columns.
     const mapping = server.url === 'aws' ? undefined : plan.mapping;
-    if (shape && mapping)
-      await retypeLeftovers(queryClient(findServer(flags, 'QUERY')), target, shape, mapping);
+    if (shape && mapping) await retypeLeftovers(clients.query, target, shape, mapping);
     const settings = manifest?.table;
     const made = { settings, mapping, options: flags, run };
     if (shape) await adjustTable(target, shape, made);

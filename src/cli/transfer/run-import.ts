@@ -9,15 +9,19 @@ import { quotedName } from '../../base/text/sql-quotes.ts';
 import { randomId } from '../../host/random-id.ts';
 import {
   type DoneRows,
+  type ImportTable,
+  type OverlapChoice,
   type RejectedRow,
-  type StoredFiles,
   sendImport,
+  skippedRows,
 } from '../../import/send/api.ts';
 import type { TableName } from '../demo/write.ts';
 import { CommandError, EXIT } from '../exit.ts';
+import { recognize } from './earlier-imports.ts';
 import type { TableSettings } from './export-manifest.ts';
 import {
   type ImportState,
+  NOTHING_DONE,
   progressFileOf,
   removeImportState,
   saveImportState,
@@ -42,7 +46,8 @@ export interface RunOptions {
   readonly client: TimestreamWriteClient;
   readonly target: TableName;
   /** Absent for Amazon Timestream. */
-  readonly query: StoredFiles['query'] | undefined;
+  readonly table: ImportTable | undefined;
+  readonly overlap: OverlapChoice;
   readonly connections: number;
   readonly progressFile: string;
   readonly rejectedFile: string;
@@ -51,8 +56,13 @@ export interface RunOptions {
 }
 
 /** Returns the exit code. */
-export async function runImport(begun: ImportState, options: RunOptions): Promise<number> {
-  const { client, target, progressFile, rejectedFile, connections } = options;
+export async function runImport(saved: ImportState, options: RunOptions): Promise<number> {
+  const { client, target, table, overlap, progressFile, rejectedFile, connections } = options;
+  const recognized = table && (await recognize(options.inputs, saved, { table, overlap }));
+  const skipped = skippedRows(recognized?.files ?? []);
+  // The records of the table say more exactly than the progress file where to resume.
+  const isRecorded = skipped > 0 || recognized?.files.some(({ record }) => record);
+  const begun = isRecorded ? { ...saved, ...NOTHING_DONE } : saved;
   const { files, mapping, place: from } = begun;
   const progress = new Progress(
     'importing',
@@ -67,8 +77,7 @@ export async function runImport(begun: ImportState, options: RunOptions): Promis
   const onBytes = (bytes: number) => progress.add({ bytes });
   const parsers = new ParseThreads();
   try {
-    const table = options.query && { ...target, query: options.query };
-    const source = { files, mapping, table, from, onBytes, parsers };
+    const source = { files, mapping, recognized, from, onBytes, parsers };
     const to = { ...target, version: options.version, load: begun.load };
     const { sender, streams } = openSender(client, to, () => done.forgetLoad());
     await sendImport(options.inputs, source, {
@@ -76,7 +85,7 @@ export async function runImport(begun: ImportState, options: RunOptions): Promis
       signal,
       onDone: (rows) => done.add(rows),
       sender,
-      streams: options.query && streams,
+      streams: table && streams,
       name: randomId(STREAM_NAME_LENGTH),
     });
   } catch (error) {
@@ -100,7 +109,7 @@ export async function runImport(begun: ImportState, options: RunOptions): Promis
   }
   removeImportState(progressFile);
   printUndoHint(done.state, { target });
-  summarise(done.state, { seconds: progress.seconds, begun, target });
+  summarise(done.state, { seconds: progress.seconds, begun, target, skipped });
   printErrors(done.errors, rejected, rejectedFile);
   if (done.errors.some(({ reason }) => LATE.test(reason))) printLateRowsHint(target);
   explainTypeConflict(done.errors, target);
@@ -207,9 +216,11 @@ function summarise(
     readonly seconds: number;
     readonly begun: ImportState;
     readonly target: TableName;
+    /** The rows that were not sent, because earlier imports have stored them. */
+    readonly skipped: number;
   },
 ): void {
-  const { seconds, begun, target } = run;
+  const { seconds, begun, target, skipped } = run;
   const { stored, repeated = 0, rejected, empty = 0 } = state;
   const all = doneIn(state);
   const table = `${target.database}.${target.table}`;
@@ -221,7 +232,8 @@ function summarise(
   const rate = numberText((all - doneIn(begun)) / seconds);
   const of = rejected === 0 ? '' : `Of ${numberText(all)}, `;
   const left = empty === 0 ? '' : `, ${rowsText(empty)} without values`;
-  process.stderr.write(`${of}${rows}${left}: ${durationText(seconds)}, ${rate} rows/s\n`);
+  const earlier = skipped === 0 ? '' : `, ${numberText(skipped)} imported before`;
+  process.stderr.write(`${of}${rows}${left}${earlier}: ${durationText(seconds)}, ${rate} rows/s\n`);
   if (
     begun.isNewTable &&
     doneIn(begun) === 0 &&

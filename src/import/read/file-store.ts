@@ -21,15 +21,20 @@ export class FileError extends Error {
 
 const CHUNK_BYTES = 256 * 1024;
 
-/** Yields the raw bytes of a file. `onBytes` receives the size of each chunk read. */
+/**
+ * Yields the raw bytes of a file. `onBytes` receives the size of each chunk read. `bytes` is the size
+ * that the file had when it was opened, so that every pass over a growing log reads the same rows.
+ */
 export async function* storedBytes(
   store: FileStore,
-  path: string,
+  { path, bytes }: { readonly path: string; readonly bytes?: number },
   onBytes?: (bytes: number) => void,
 ): AsyncGenerator<Uint8Array> {
   const file = await store.open(path);
-  for (let from = 0; from < file.size; from += CHUNK_BYTES) {
-    const until = Math.min(from + CHUNK_BYTES, file.size);
+  const size = bytes ?? file.size;
+  if (size > file.size) throw new FileError(`${path} has become shorter.`);
+  for (let from = 0; from < size; from += CHUNK_BYTES) {
+    const until = Math.min(from + CHUNK_BYTES, size);
     const chunk = new Uint8Array(await file.slice(from, until).arrayBuffer());
     onBytes?.(chunk.length);
     yield chunk;

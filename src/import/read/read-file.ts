@@ -60,11 +60,12 @@ export async function tablesIn(store: FileStore, path: string): Promise<Containe
 /** The decompressed bytes. `onBytes` receives the number of stored bytes read. */
 export async function* bytesOf(
   store: FileStore,
-  { path, inner, isCompressed }: Pick<SourceFile, 'path' | 'inner' | 'isCompressed'>,
+  file: Pick<SourceFile, 'path' | 'inner' | 'isCompressed'> & { readonly bytes?: number },
   onBytes?: OnBytes,
 ): AsyncGenerator<Uint8Array> {
+  const { path, inner, isCompressed } = file;
   const stored =
-    inner === undefined ? storedBytes(store, path, onBytes) : innerBytes(store, { path, inner });
+    inner === undefined ? storedBytes(store, file, onBytes) : innerBytes(store, { path, inner });
   try {
     if (!isCompressed) return yield* stored;
     yield* withinUnpackedSize(store.gunzip(stored), (await store.open(path)).size);
@@ -91,10 +92,14 @@ async function* innerBytes(
 export async function* textOf(
   store: FileStore,
   file: SourceFile,
-  { decoding, onBytes }: Pick<ReadOptions, 'decoding' | 'onBytes'>,
+  { decoding, onBytes, onText }: Pick<ReadOptions, 'decoding' | 'onBytes' | 'onText'>,
 ): AsyncGenerator<Uint8Array> {
-  for await (const chunk of bytesOf(store, file, onBytes)) yield decoding.add(chunk);
-  yield decoding.end();
+  const seen = (text: Uint8Array): Uint8Array => {
+    onText?.(text);
+    return text;
+  };
+  for await (const chunk of bytesOf(store, file, onBytes)) yield seen(decoding.add(chunk));
+  yield seen(decoding.end());
 }
 
 export interface ReadRows {
@@ -105,11 +110,13 @@ export interface ReadRows {
   readonly facts: FileFacts;
 }
 
-interface ReadOptions {
+export interface ReadOptions {
   /** The expected columns, whose spelling is used if the file has them in another case. */
   readonly columns?: readonly string[];
   readonly decoding: TextDecoding;
   readonly onBytes?: OnBytes | undefined;
+  /** Sees each chunk of a text file, in UTF-8. */
+  readonly onText?: ((text: Uint8Array) => void) | undefined;
   /** Takes some of the input away from the reader, and deals with it by itself. */
   readonly skim?: Skim | undefined;
 }

@@ -21,6 +21,8 @@ export interface Batch {
   readonly sourceOf: (id: number) => RowSource;
   /** Returns its line in a CSV file, and its number in any other. Every import finds the same. */
   readonly positionOf: (id: number) => number;
+  /** Returns the number of the file's rows before it, which `sourceOf` may be slow to do. */
+  readonly rowOf: (id: number) => number;
   /** Rows that could not be converted to records. */
   readonly faults: readonly RejectedRow[];
   /** The number of rows without any measure value, which have nothing to store. */

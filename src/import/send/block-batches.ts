@@ -17,7 +17,6 @@ import type { Batch } from './batch.ts';
 import type { BlockFormat } from './block-parser.ts';
 import type { BlockParsers } from './block-parsers.ts';
 import { RowSource } from './found-rows.ts';
-import type { Cells } from './record-builder.ts';
 import type { SeriesCaches } from './series-cache.ts';
 
 export interface FileReading {
@@ -60,14 +59,16 @@ export async function* blockBatches(
     const end = rows + parsed.rows;
     if (rows < done && done < end) return done;
     if (end > done) {
-      const linesBefore = lines;
-      const sourceOf = sourcesOf(format, block, { path, linesBefore });
+      const [linesBefore, rowsBefore] = [lines, rows];
+      const sourceOf = sourcesOf(format, block, { path, linesBefore, rowsBefore });
       const { columns, rejected, empty } = parsed;
       yield {
         columns,
         records: parsed.rows - rejected.length - empty,
         sourceOf,
         positionOf: (line) => linesBefore + line,
+        rowOf: (line) =>
+          parsed.lines === parsed.rows ? rowsBefore + line - 1 : sourceOf(line).row,
         faults: rejected.map(({ line, reason }) => ({ source: sourceOf(line), reason })),
         empty,
         place: { file: index, rows: end },
@@ -83,14 +84,20 @@ export async function* blockBatches(
 function sourcesOf(
   format: BlockFormat,
   block: Block,
-  { path, linesBefore }: { readonly path: string; readonly linesBefore: number },
+  {
+    path,
+    linesBefore,
+    rowsBefore,
+  }: { readonly path: string; readonly linesBefore: number; readonly rowsBefore: number },
 ): (line: number) => RowSource {
-  const cellsByLine = new Map<number, Cells>();
+  const sources = new Map<number, RowSource>();
   let rows: BlockRows | undefined;
   return (line) => {
     rows ??= new BlockRows(format, block);
-    while (rows.line < line && rows.next()) cellsByLine.set(rows.line, rows.cells());
-    const cells = assertDefined(cellsByLine.get(line), 'a row of the block');
-    return new RowSource(path, linesBefore + line, cells);
+    while (rows.line < line && rows.next()) {
+      const place = { line: linesBefore + rows.line, row: rowsBefore + sources.size };
+      sources.set(rows.line, new RowSource(path, place, rows.cells()));
+    }
+    return assertDefined(sources.get(line), 'a row of the block');
   };
 }

@@ -5,7 +5,7 @@ import { locationOf, type SourceFile } from '../detect/source-file.ts';
 import { type Mapping, mappedColumns } from '../infer/mapping.ts';
 import { FileError, type FileStore } from '../read/file-store.ts';
 import { LinePoints } from '../read/line-points.ts';
-import { allOf, type ReadRows, readRows, textOf } from '../read/read-file.ts';
+import { allOf, type ReadOptions, type ReadRows, readRows, textOf } from '../read/read-file.ts';
 import { cellOf, type RowValues } from '../read/rows.ts';
 import { RecordBuilder } from './record-builder.ts';
 
@@ -13,21 +13,28 @@ import { RecordBuilder } from './record-builder.ts';
 export class RowSource {
   readonly path: string;
   readonly line: number;
-  readonly #row: string | RowValues;
+  /** The number of the file's rows before it. */
+  readonly row: number;
+  readonly #values: string | RowValues;
 
-  constructor(path: string, line: number, row: string | RowValues) {
+  constructor(
+    path: string,
+    { line, row }: Pick<RowSource, 'line' | 'row'>,
+    values: string | RowValues,
+  ) {
     this.path = path;
     this.line = line;
-    this.#row = row;
+    this.row = row;
+    this.#values = values;
   }
 
   /** The whole row, which `text` may shorten. */
   get content(): string {
-    return typeof this.#row === 'string' ? this.#row : this.#row.map(cellOf).join('\0');
+    return typeof this.#values === 'string' ? this.#values : this.#values.map(cellOf).join('\0');
   }
 
   get text(): string {
-    return reportedRow(typeof this.#row === 'string' ? this.#row : this.#row.map(cellOf));
+    return reportedRow(typeof this.#values === 'string' ? this.#values : this.#values.map(cellOf));
   }
 }
 
@@ -60,9 +67,9 @@ export async function mappedRows(
 export async function* pointsOf(
   store: FileStore,
   file: SourceFile,
-  onBytes: RowOptions['onBytes'],
+  observers: Pick<ReadOptions, 'onBytes' | 'onText'>,
 ) {
-  const reading = { decoding: new TextDecoding(file.encoding), onBytes };
+  const reading = { decoding: new TextDecoding(file.encoding), ...observers };
   const points = new LinePoints(file.unit, file.times, file.isScattered);
   for await (const chunk of textOf(store, file, reading)) {
     points.add(chunk);

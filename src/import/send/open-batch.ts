@@ -35,6 +35,7 @@ export class OpenBatch {
       records: sources.length,
       sourceOf: (id: number) => sources[id]!,
       positionOf: (id: number) => positions[id]!,
+      rowOf: (id: number) => sources[id]!.row,
       faults: this.#rejected,
       empty: this.#empty,
       place: position,

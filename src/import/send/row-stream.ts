@@ -7,6 +7,7 @@
 import { assert } from '../../base/assert.ts';
 import { sumOf } from '../../base/numbers/arithmetic.ts';
 import type { ColumnBatch } from '../../codecs/columns/api.ts';
+import type { NewRecord } from '../history/import-table.ts';
 import type { Batch, ImportPosition, RejectedRow } from './batch.ts';
 import { type BatchOutcome, errorOf, type SenderOptions, targetOf } from './row-sender.ts';
 import type { DoneRows } from './write-batches.ts';
@@ -22,6 +23,11 @@ export interface StreamOptions {
   /** After it has aborted, no further batches are sent, and the others are completed. */
   readonly signal: AbortSignal;
   readonly onDone: (rows: DoneRows) => void;
+  /**
+   * The records of its files, if they replace earlier imports. The stream then stores all its rows
+   * or none, also if its signal aborts.
+   */
+  readonly replacing?: readonly NewRecord[];
 }
 
 /** Thrown if the server has ended the stream. Batches that were not reported as done may be lost. */
@@ -73,10 +79,13 @@ export class RowStream {
     this.#lastPlace = options.from;
   }
 
-  /** Resolves with false if the server does not take a stream. */
+  /** Resolves with false if the server does not take a stream. One that replaces files rejects then. */
   async open(): Promise<boolean> {
+    const { sender, replacing: Replacing } = this.#options;
+    const body = this.#bodyOf([this.#poll({ Sequence: 0, Replacing })]);
+    if (Replacing) return (await this.#post(body)).Done === 0;
     try {
-      const [outcome] = await this.#options.sender.post(this.#bodyOf([this.#poll(0, false)]));
+      const [outcome] = await sender.post(body);
       return outcome?.Done === 0;
     } catch {
       return false;
@@ -92,6 +101,7 @@ export class RowStream {
       // A failure is thrown when the next request is due.
       sending.catch(() => {});
     };
+    let hasAll = false;
     try {
       for await (const batch of batches) {
         for (const part of batch.columns) {
@@ -104,10 +114,15 @@ export class RowStream {
         if (this.#options.signal.aborted) break;
         if (this.#bytes >= REQUEST_BYTES) await sendParts(false);
       }
+      hasAll = !this.#options.signal.aborted;
     } finally {
       // The rows before a file that cannot be read are stored, so that the import resumes there.
-      await sendParts(true);
-      await sending;
+      if (hasAll || !this.#options.replacing) await sendParts(true).then(() => sending);
+      else
+        await sending.then(
+          () => this.#cancel(),
+          () => this.#cancel(),
+        );
       await this.#again?.batches.return(undefined);
     }
   }
@@ -121,15 +136,24 @@ export class RowStream {
     this.#parts.push(encoder.encode(`${JSON.stringify(header)}\n`), bytes);
   }
 
-  #poll(Sequence: number, IsLast: boolean): Uint8Array {
-    const header = { ...this.#header, Sequence, Received: this.#received, IsLast, Bytes: 0 };
+  #poll(members: { readonly Sequence: number; readonly [name: string]: unknown }): Uint8Array {
+    const header = { ...this.#header, Received: this.#received, Bytes: 0, ...members };
     return encoder.encode(`${JSON.stringify(header)}\n`);
+  }
+
+  /** If the request fails, the server drops the stream after a while. */
+  async #cancel(): Promise<void> {
+    const body = this.#bodyOf([this.#poll({ Sequence: this.#sequence, IsCancelled: true })]);
+    await this.#options.sender.post(body).catch(() => {});
   }
 
   /** Sends the parts, and asks until the server takes more, or has finished. */
   async #exchange(parts: Uint8Array[], sequence: number, isLast: boolean): Promise<void> {
     for (let isOver = false; !isOver; ) {
-      const body = this.#bodyOf([...parts.splice(0), this.#poll(sequence, isLast)]);
+      const body = this.#bodyOf([
+        ...parts.splice(0),
+        this.#poll({ Sequence: sequence, IsLast: isLast }),
+      ]);
       const progress = await this.#post(body);
       const { Done = 0, Repeated = 0, Rejected = [], IsBusy } = progress;
       for (const { Row, Reason } of Rejected) this.#reasons.set(Row, Reason);
@@ -137,7 +161,7 @@ export class RowStream {
       this.#done = Math.max(this.#done, Done);
       while (this.#held[0] !== undefined && this.#held[0].until <= this.#done)
         await this.#report(this.#held.shift()!, Repeated);
-      isOver = isLast ? this.#held.length === 0 : !IsBusy;
+      isOver = !IsBusy && !(isLast && this.#held.length > 0);
     }
   }
 

@@ -78,7 +78,8 @@ export async function* vectorBatches(
       keyAt,
       seriesCaches.for([own, kinds, fixed, mapping]),
     );
-    const sourceOf = (row: number) => new RowSource(path, before + row + 1, valuesAt(columns, row));
+    const sourceOf = (row: number) =>
+      new RowSource(path, { line: before + row + 1, row: before + row }, valuesAt(columns, row));
     while (done < before + rows) {
       const from = done - before;
       const slice = { columns, from, until: Math.min(rows, from + sliceRows) };
@@ -94,7 +95,8 @@ export async function* vectorBatches(
         yield rowBatch(slice, builder, sourceOf).close(builder.writer.take(), place);
       else {
         const records = batch.ids.length;
-        const found = { sourceOf, positionOf: (row: number) => before + row + 1, faults: [] };
+        const rowOf = (row: number) => before + row;
+        const found = { sourceOf, rowOf, positionOf: (row: number) => rowOf(row) + 1, faults: [] };
         yield {
           ...found,
           columns: records > 0 ? [batch] : [],

@@ -17,21 +17,19 @@ import {
   LOAD_STREAM_WAIT_MS,
   LOAD_STREAMS_MAX,
 } from '../../base/limits/bulk.ts';
-import { BulkLoad, type BulkLoads, type LoadBatch } from '../../bulk/api.ts';
+import { BulkLoad, type LoadBatch, type LoadOptions } from '../../bulk/api.ts';
 import { ColumnReader, readPositions } from '../../codecs/columns/api.ts';
 import { Backoff } from '../../host/backoff.ts';
-import type { Clock } from '../../host/clock.ts';
 import { freeBytes } from '../../host/memory/garbage-collection.ts';
 import { nextTurn, type Timers, within } from '../../host/timers.ts';
 import { type Ingest, LoadStopped } from '../../ingest/api.ts';
 import type { GivenColumns } from './load-columns.ts';
+import { type Replacing, type ReplacingDeps, ReplacingLoad } from './replacing-load.ts';
 import type { LoadTarget } from './request-writer.ts';
 
-export interface LoadStreamsDeps {
-  readonly bulkLoads: BulkLoads;
+export interface LoadStreamsDeps extends ReplacingDeps {
   readonly ingest: Pick<Ingest, 'write'>;
   readonly excessBytes: () => number;
-  readonly clock: Clock;
   readonly timers: Pick<Timers, 'sleep' | 'after'>;
 }
 
@@ -44,6 +42,10 @@ export interface StreamPart extends GivenColumns {
   readonly received: number;
   /** Whether no further batches follow, so that all rows are stored now. */
   readonly isLast: boolean;
+  /** Whether the client gives up, so that the rows that are not done are dropped now. */
+  readonly isCancelled: boolean;
+  /** Present in the first part of a stream that replaces earlier imports. */
+  readonly replacing: Replacing | undefined;
 }
 
 /** Rows are counted from 0 through all batches of the stream. */
@@ -54,7 +56,7 @@ export interface StreamProgress {
   readonly repeated: number;
   /** The rejections after those that the client has received. */
   readonly rejected: readonly { readonly position: number; readonly reason: string }[];
-  /** Whether the client has to ask again before it sends further batches. */
+  /** Whether the client has to ask again before it sends further batches, or before it ends. */
   readonly isBusy: boolean;
 }
 
@@ -77,6 +79,7 @@ export class LoadStreams {
     const key = JSON.stringify([target.table.id, part.stream]);
     const stream = this.#streams.get(key) ?? this.#open(key, part, target);
     try {
+      if (part.isCancelled) throw streamIsGone();
       return await stream.take(part);
     } catch (error) {
       await stream.close();
@@ -107,10 +110,12 @@ export class LoadStreams {
 }
 
 class LoadStream {
+  /** Whether all its batches have their outcome. */
+  isFinished = false;
   /** Whether it has all its batches. */
-  isEnding = false;
+  #isEnding = false;
   readonly #deps: LoadStreamsDeps;
-  readonly #load: BulkLoad;
+  readonly #load: BulkLoad | ReplacingLoad;
   readonly #closing = new AbortController();
   readonly #onClosed: () => void;
   /** Settles when the load has taken all batches so far. It never rejects. */
@@ -135,7 +140,7 @@ class LoadStream {
     const { signal } = this.#closing;
     this.#deps = deps;
     this.#onClosed = onClosed;
-    this.#load = new BulkLoad(deps.bulkLoads, {
+    const options: LoadOptions = {
       ...deps,
       accountId: target.accountId,
       database: target.database,
@@ -152,7 +157,10 @@ class LoadStream {
       onDone: (rows) => {
         this.#done = rows;
       },
-    });
+    };
+    this.#load = part.replacing
+      ? new ReplacingLoad(deps, { ...part.replacing, id: part.load, table: target.table }, options)
+      : new BulkLoad(deps.bulkLoads, options);
   }
 
   async take(part: StreamPart): Promise<StreamProgress | undefined> {
@@ -181,7 +189,7 @@ class LoadStream {
   }
 
   #add({ bytes, origin }: StreamPart): void {
-    if (this.isEnding) throw validation('The stream has had its last batch.');
+    if (this.#isEnding) throw validation('The stream has had its last batch.');
     if (this.#queuedBytes > 2 * LOAD_STREAM_QUEUED_BYTES_MAX)
       throw validation('The stream is busy. Ask for its progress until it takes further batches.');
     // The memory of the request is reused after its response.
@@ -200,26 +208,26 @@ class LoadStream {
   async #progress({ received, isLast }: StreamPart): Promise<StreamProgress> {
     const isNewer = received > this.#received;
     if (isNewer) this.#received += this.#rejected.splice(0, received - this.#received).length;
-    if (isLast && !this.isEnding) {
-      this.isEnding = true;
-      this.#enqueue(() => this.#load.flush().then(() => this.#load.close()));
+    if (isLast && !this.#isEnding) {
+      this.#isEnding = true;
+      this.#enqueue(async () => {
+        await this.#load.flush();
+        await this.#load.close();
+        this.isFinished = true;
+      });
     }
     this.#wake();
-    const isBusy = () => this.#queuedBytes > LOAD_STREAM_QUEUED_BYTES_MAX;
-    const isReady = () => (isLast ? this.isFinished : !isBusy());
+    const isBusy = () =>
+      isLast ? !this.isFinished : this.#queuedBytes > LOAD_STREAM_QUEUED_BYTES_MAX;
     const limit = { limitMs: LOAD_STREAM_WAIT_MS, late: () => {} };
     await within(
       this.#deps.timers,
       limit,
-      this.#until(() => isReady() || this.#rejected.length >= REJECTED_SENT_MAX),
+      this.#until(() => !isBusy() || this.#rejected.length >= REJECTED_SENT_MAX),
     );
     const rejected = this.#rejected.slice(0, REJECTED_SENT_MAX);
     if (rejected.length === this.#rejected.length) this.#reportedDone = this.#done;
     return { done: this.#reportedDone, repeated: this.#repeated, rejected, isBusy: isBusy() };
-  }
-
-  get isFinished(): boolean {
-    return this.isEnding && this.#queuedBytes === 0 && this.#done === this.#load.rows;
   }
 
   get #isWanted(): boolean {

@@ -17,8 +17,12 @@
 import { assert, assertDefined } from '../../base/assert.ts';
 import type { Nanos } from '../../base/brand.ts';
 import { RowsLocked, type ServiceError, validation } from '../../base/errors.ts';
-import { LOAD_COLUMN_NAME, REPLACED_COLUMN_NAME } from '../../base/rows/hidden-columns.ts';
-import { quotedText } from '../../base/text/sql-quotes.ts';
+import {
+  LOAD_COLUMN_NAME,
+  REPLACED_COLUMN_NAME,
+  SOURCE_COLUMN_NAME,
+} from '../../base/rows/hidden-columns.ts';
+import { quotedName, quotedText } from '../../base/text/sql-quotes.ts';
 import { ALL_TIMES, type RowBounds } from '../../base/types.ts';
 import {
   feedsViews,
@@ -145,12 +149,11 @@ export function planMutation(
     const remove = plan('DELETE', `${LOAD_COLUMN_NAME} = ${quotedText(target)}`);
     const restore = plan('UNDELETE', `${REPLACED_COLUMN_NAME} = ${quotedText(target)}`);
     const { request } = remove;
-    return {
-      ...common,
-      undoneLoad: target,
-      request,
-      steps: [notReplacedSince(target, request), remove, restore],
-    };
+    const steps = [notReplacedSince(target, request), remove, restore];
+    // An import that replaces others deletes their rows in a mutation with its own id.
+    if (table.imports?.some(({ load, replaces }) => load === target && replaces))
+      steps.push({ ...plan('UNDELETE', 'true'), deletedBy: target });
+    return { ...common, undoneLoad: target, request, steps };
   }
   return planDropMeasure(table, target, context);
 }
@@ -181,6 +184,20 @@ export function planRollback(
  */
 export function planUnusedMeasure(table: TableEntry, name: string, context: PlanContext): Mutation {
   return { ...planDropMeasure(table, name, context), excludesWriters: true };
+}
+
+/** Plans the deletion of the rows that were appended from these files, which an import replaces. */
+export function planReplacedFiles(
+  table: TableEntry,
+  files: readonly string[],
+  context: PlanContext,
+): Mutation {
+  const conditions = files.map(
+    (file) => `starts_with(${quotedName(SOURCE_COLUMN_NAME)}, ${quotedText(file)})`,
+  );
+  const remove = stepPlanner(table, context)('DELETE', conditions.join(' OR '));
+  const steps = [isNotLocked(remove), { ...remove, skipsUncommitted: true as const }];
+  return { ...mutationOf(table), kind: 'delete', request: remove.request, steps };
 }
 
 /** Plans the exchange of all rows of some times for other objects. The old rows are not kept. */

@@ -47,7 +47,7 @@ export async function copyRows(copy: RowCopy, deps: ChangeDeps): Promise<void> {
   const load = new BulkLoad(deps.bulkLoads, {
     ...insertion.table,
     accountId: deps.catalog.forAccount(table.account).accountId,
-    ingest: rows,
+    ...rows.loadOptions,
     backoff: new Backoff(RETRY_POLICY, { ...deps, signal }),
     excessBytes: deps.excessBytes,
     version: 1n,
@@ -59,8 +59,6 @@ export async function copyRows(copy: RowCopy, deps: ChangeDeps): Promise<void> {
     signal,
     onRejected: (reason, row) => rejecting.abort(rejectionOf(reason, row + 1, copy)),
     onRepeated: () => {},
-    onWriting: (times) => rows.noteTimes(times),
-    onWritten: (count, repeated) => rows.noteWritten(count, repeated),
   });
   try {
     await addPages(copy, load, { signal, timers: deps.timers });

@@ -56,6 +56,7 @@ export interface BatchEncoding<Header> {
   readonly load: (
     header: Header,
     batch: GivenBatch,
+    context: RequestContext,
   ) => Promise<LoadedRows | StreamProgress | undefined>;
 }
 
@@ -84,9 +85,10 @@ export function loadBatches<Header extends BatchHeader>(
   };
   const loadAll = async (
     body: Uint8Array,
-    { caller, accountId, fencingTokens = '', isSentAgain = false }: RequestContext,
+    context: RequestContext,
     identity: Pick<RequestIdentity, 'origin' | 'isKnownOrigin'>,
   ): Promise<string> => {
+    const { caller, accountId, fencingTokens = '', isSentAgain = false } = context;
     const isKnownOrigin = identity.isKnownOrigin ?? isSentAgain;
     const outcomes: string[] = [];
     let rejectedMax = LOAD_ROWS_REJECTED_MAX;
@@ -103,7 +105,7 @@ export function loadBatches<Header extends BatchHeader>(
       if (peers && !catalog.forAccount(accountId).findTable({ database, table }))
         await catalog.catchUp();
       try {
-        const loaded = await encoding.load(header, {
+        const batch: GivenBatch = {
           bytes: body.subarray(end + 1, at),
           version: header.RecordVersion ?? 1n,
           load: header.LoadId ?? '',
@@ -113,7 +115,8 @@ export function loadBatches<Header extends BatchHeader>(
             const origin = `${identity.origin} ${outcomes.length}`;
             return { accountId, database, table: entry, fencingTokens, origin, isKnownOrigin };
           },
-        });
+        };
+        const loaded = await encoding.load(header, batch, context);
         rejectedMax -= loaded?.rejected.length ?? 0;
         outcomes.push(loaded ? await outcomeOf(loaded, encoding.position) : '{"Held":true}');
       } catch (error) {

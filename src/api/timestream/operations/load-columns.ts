@@ -2,8 +2,12 @@
  * LoadColumns: writes typed rows, which are sent as one or more binary column batches
  * (load-batches.ts, codecs/columns/column-format.ts). Imports use it.
  */
+import { tableResource } from '../../../base/caller.ts';
+import { validation } from '../../../base/errors.ts';
+import type { BegunImport, TableName } from '../../../catalog/api.ts';
 import { ColumnLoads } from '../../../jobs/api.ts';
-import type { Handler, Needs } from '../operation.ts';
+import type { Handler, Needs, RequestContext } from '../operation.ts';
+import { BEGUN_IMPORTS } from '../shapes/import-record.ts';
 import { flag, integer, readRequest, text } from '../shapes/shape.ts';
 import { BATCH_HEADER, type LoadDeps, loadBatches } from './load-batches.ts';
 
@@ -17,6 +21,8 @@ const HEADER = {
   Sequence: integer({ min: 0, max: Number.MAX_SAFE_INTEGER }),
   Received: integer({ min: 0, max: Number.MAX_SAFE_INTEGER }),
   IsLast: flag,
+  IsCancelled: flag,
+  Replacing: BEGUN_IMPORTS,
 };
 
 export function loadColumns(deps: LoadDeps & Partial<Needs<'loadStreams'>>): Handler {
@@ -24,13 +30,34 @@ export function loadColumns(deps: LoadDeps & Partial<Needs<'loadStreams'>>): Han
   return loadBatches(deps, {
     position: 'Row',
     readHeader: (line) => readRequest(line, HEADER),
-    load: ({ Origin, Positions = '', Source, IsKnown, ...header }, batch) => {
+    load: ({ Origin, Positions = '', Source, IsKnown, ...header }, batch, context) => {
       const origin = Origin === undefined ? undefined : { Origin, Positions, Source, IsKnown };
       const { Stream: stream, Sequence: sequence = 0, Received: received = 0 } = header;
       if (stream === undefined || deps.loadStreams === undefined)
         return loads.load({ ...batch, origin }, batch.target());
-      const part = { ...batch, origin, stream, sequence, received, isLast: header.IsLast === true };
+      const {
+        IsLast: isLast = false,
+        IsCancelled: isCancelled = false,
+        Replacing: imports,
+      } = header;
+      const name = { database: header.TargetDatabaseName, table: header.TargetTableName };
+      const replacing = imports && replacingBy(imports, batch.load, name, context);
+      const part = { ...batch, origin, stream, sequence, received, isLast, isCancelled, replacing };
       return deps.loadStreams.take(part, batch.target());
     },
   });
+}
+
+/** Throws unless the caller may delete rows, as a DELETE would. */
+function replacingBy(
+  imports: readonly BegunImport[],
+  load: string,
+  name: TableName,
+  { caller, accountId, address, requestId }: RequestContext,
+) {
+  for (const action of ['timestream:Select', 'timestream:DeleteRecords'] as const)
+    caller.require(action, tableResource(name));
+  if (!imports.some(({ replaces }) => replaces) || imports.some((each) => each.load !== load))
+    throw validation('Replacing must name a replaced file, and all its records the LoadId.');
+  return { imports, by: { accountId, accessKeyId: caller.accessKeyId, address, requestId } };
 }

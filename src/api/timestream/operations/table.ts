@@ -29,6 +29,7 @@ import { describeScheduledQuery } from './describe-scheduled-query.ts';
 import { describeTable } from './describe-table.ts';
 import { executeScheduledQuery } from './execute-scheduled-query.ts';
 import { giveDatabase } from './give-database.ts';
+import { listImports, recordImports } from './import-records.ts';
 import { listBatchLoadTasks } from './list-batch-load-tasks.ts';
 import { listDatabases } from './list-databases.ts';
 import { listRejections } from './list-rejections.ts';
@@ -137,6 +138,8 @@ export const OPERATIONS: Readonly<Record<string, OperationEntry>> = {
     workload: 'ingest',
     responseMsMax: WRITE_RESPONSE_MS_MAX,
   },
+  ListImports: { make: listImports, isIdempotent: true },
+  RecordImports: { make: recordImports, isIdempotent: true },
   ListRejections: { make: listRejections, isIdempotent: true, asksAllMembers: true },
   // A result page is kept until the next one is requested.
   Query: {

@@ -79,8 +79,9 @@ function batchesOf(
       columns: [{ bytes, ids, origin: { Origin: origin, Positions } }],
       records: ids.length,
       // The index of the part takes the place of a line number.
-      sourceOf: (id) => new RowSource('', id, ''),
+      sourceOf: (id) => new RowSource('', { line: id, row: id }, ''),
       positionOf: (id) => id,
+      rowOf: (id) => id,
       faults: [],
       empty: 0,
       place: { file: 0, rows },
