@@ -26,6 +26,7 @@ import {
   type ShellFlags,
 } from './flags.ts';
 import { choice, examples, valueText } from './help.ts';
+import { checkRepeatedFlags } from './repeated-flags.ts';
 import { flagOf, flagsByName } from './setting-flags.ts';
 import { addCompare, addExport, addImport } from './transfer-commands.ts';
 import { addGive, addUser } from './user-commands.ts';
@@ -96,6 +97,7 @@ export function createProgram(): Command {
   addInspect(program);
   addBackup(program);
   addCompletion(program);
+  checkRepeatedFlags(program);
   return program;
 }
 

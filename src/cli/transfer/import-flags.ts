@@ -40,6 +40,7 @@ export function sourceHints(flags: ImportFlags): SourceHints {
     rowLines: rows,
     hasShortRows: flags.shortRows,
     isList: flags.key !== undefined,
+    missing: listOf(flags.missing),
     names: [flags.key, flags.time, flags.dimensions].flatMap((names) => listOf(names)),
     unpivots: flags.unpivot,
   };

@@ -1,4 +1,5 @@
 /** The refusal of a CSV file whose lines can be read in several ways, with those readings. */
+import { flagValue } from '../infer/column-decision.ts';
 import { FileError } from '../read/file-store.ts';
 
 /** What a user can state about the lines of a file. Both ends of a range belong to it. */
@@ -6,6 +7,10 @@ export interface LineHints {
   readonly headerLines?: readonly [number, number] | undefined;
   /** All these lines belong to one table. Without an end, they go on to the end of the file. */
   readonly rowLines?: readonly [number, number?] | undefined;
+  /** The names of the columns, in place of those in the header, or for a file without one. */
+  readonly columns?: readonly string[] | undefined;
+  /** Whether a row may lack its last values. */
+  readonly hasShortRows?: boolean | undefined;
 }
 
 export interface LineReading {
@@ -22,7 +27,8 @@ export class AmbiguousLines extends FileError {
 
   constructor(why: string, readings: readonly LineReading[], location?: string) {
     const flags = readings.map(({ when, hints }) => `${lineFlags(hints)} ${when}`);
-    super(`${location === undefined ? '' : `${location}: `}${why} Use ${flags.join(', or ')}.`);
+    const advice = flags.length > 0 ? ` Use ${flags.join(', or ')}.` : '';
+    super(`${location === undefined ? '' : `${location}: `}${why}${advice}`);
     this.why = why;
     this.readings = readings;
   }
@@ -33,8 +39,13 @@ export class AmbiguousLines extends FileError {
   }
 }
 
-function lineFlags({ headerLines, rowLines }: LineHints): string {
+function lineFlags({ headerLines, rowLines, columns, hasShortRows }: LineHints): string {
   const [first, last] = headerLines ?? [];
-  const header = first && `--header-line ${first}${last === first ? '' : `-${last}`}`;
-  return [header, rowLines && `--row-lines ${rowLines.join('-')}`].filter(Boolean).join(' ');
+  const flags = [
+    first && `--header-line ${first}${last === first ? '' : `-${last}`}`,
+    rowLines && `--row-lines ${rowLines.join('-')}`,
+    columns && `--columns ${flagValue(columns.join(','))}`,
+    hasShortRows && '--short-rows',
+  ];
+  return flags.filter(Boolean).join(' ');
 }

@@ -1,9 +1,12 @@
 /** Classifies single cells and rows, for the modules that work out the structure of a CSV file. */
+import { namesTimeOfRow } from '../../base/time/time-names.ts';
 import { ColumnProfile } from '../infer/column-profile.ts';
 
 export interface SampleRow {
   readonly line: number;
   readonly cells: readonly string[];
+  /** Whether the first cell is in quotes. */
+  readonly isQuoted?: boolean;
 }
 
 export type CellKind = 'empty' | 'number' | 'time' | 'text';
@@ -18,8 +21,15 @@ const OTHER_TIME_NAME = /(?:\b|_)(?:time|timestamp|date|ts)(?:\b|_)/i;
 const DASHES = /^[-–]*$/;
 /** The width and type of a column in an RDB file, such as `14n`. */
 const WIDTH = /^\d*[sdn]$/i;
-/** A number, or the start of a date or of a time of day. */
-const VALUE = /^[-+\u2212(]?[.,]?\d[\d\s.,']*(?:e[-+]?\d+)?\)?$|^\d+[-/.:]\w+[-/.:]\d|^\d+:\d\d/i;
+/** A number, a month, or the start of a date or of a time of day. */
+const VALUE =
+  /^[-+\u2212(]?[.,]?\d[\d\s.,']*(?:e[-+]?\d+)?\)?$|^\d+[-/.:]\w+[-/.:]\d|^\d+:\d\d|^\d{4}[-/m]\d\d$/i;
+
+/** Names of numeric columns that hold timestamps. */
+const NUMBER_NAME = /time(?!out)|date|datum|zeit|stamp|^ts$|^#?\s*y(?!es)/i;
+/** A line that reports an event, and so is neither a header nor the title of a block. */
+const MESSAGE =
+  /^\W*(?:err(?:or)?|warn(?:ing)?|info|fault|fehler|invalid|offline|re(?:start|set|boot)(?:ed)?)\b/i;
 
 export function kindOf(cell: string): CellKind {
   if (cell === '') return 'empty';
@@ -37,6 +47,32 @@ export function isValue(cell: string): boolean {
 
 export function isTimeName(cell: string): boolean {
   return TIME_NAME.test(cell) || OTHER_TIME_NAME.test(cell);
+}
+
+/** Returns the index of a column of timestamps that the line names as such, or -1. */
+export function timeNameAt(cells: readonly string[], kinds: readonly CellKind[]): number {
+  const [kind, names] = kinds.includes('time')
+    ? ['time', isTimeName]
+    : ['number', (name: string) => NUMBER_NAME.test(name)];
+  const at = (isNamed: (name: string) => boolean) =>
+    cells.findIndex((name, column) => kinds[column] === kind && isNamed(name));
+  return at(namesTimeOfRow) < 0 ? at(names) : at(namesTimeOfRow);
+}
+
+export function isMessage(cells: readonly string[]): boolean {
+  return cells.some((cell) => MESSAGE.test(cell));
+}
+
+/** The number of cells up to the last one that is not empty. */
+export function lastFilled(cells: readonly (string | null)[]): number {
+  return cells.findLastIndex(Boolean) + 1;
+}
+
+/** Empties the cells that the user has declared to be missing values. */
+export function withoutMarkers(cells: readonly string[], markers: readonly string[] = []) {
+  if (markers.length === 0) return cells;
+  const lower = markers.map((marker) => marker.toLowerCase());
+  return cells.map((cell) => (lower.includes(cell.toLowerCase()) ? '' : cell));
 }
 
 /** Whether the line has the vocabulary of units, types or widths. */

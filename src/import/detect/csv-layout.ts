@@ -1,17 +1,16 @@
 /**
- * Detects the layout of a CSV file from its first rows: the delimiter, the header, and the first
- * data row (csv-header.ts).
+ * Detects the layout of a CSV file from its first rows: the delimiter here, and the header and the
+ * first data row in csv-table.ts.
  */
 
 import { CsvReader } from '../../codecs/csv/api.ts';
-import { distinctNames } from '../../codecs/text/api.ts';
-import { isMissing } from '../infer/column-profile.ts';
 import type { LineHints } from './ambiguous-lines.ts';
-import { type CellKind, plainNames, type SampleRow } from './csv-cells.ts';
-import { findHeader, firstTable } from './csv-header.ts';
-import { headerNames, joinedNames } from './csv-names.ts';
-import { findTimeSlots, type TimeSlots } from './csv-wide.ts';
-import { type StatedZone, statedZone } from './csv-zone.ts';
+import { type CellKind, isValue, type SampleRow } from './csv-cells.ts';
+import { isAbove, isPreambleOf, longestRun } from './csv-shape.ts';
+import { layoutOf, type TableLayout } from './csv-table.ts';
+import type { TimeSlots } from './csv-wide.ts';
+import type { HeaderOffset } from './csv-widths.ts';
+import type { StatedZone } from './csv-zone.ts';
 import { annotatedName, isAnnotation, isTypedName } from './influx-annotations.ts';
 import { withoutRunsOfBlanks } from './runs-of-blanks.ts';
 
@@ -32,6 +31,12 @@ export interface CsvLayout extends StatedZone {
   readonly hasShortRows?: boolean | undefined;
   /** Whether the rows are known to need no time, so that one without it is not taken for totals. */
   readonly isList?: boolean | undefined;
+  /** The missing-value markers that the user has declared. They are no words in place of values. */
+  readonly missing?: readonly string[] | undefined;
+  /** Why the header has another number of cells than the rows. */
+  readonly offset?: HeaderOffset;
+  /** Whether a date and its time of day are one cell, although blanks separate the cells. */
+  readonly joinsTimes?: boolean;
   /** What the first columns hold, by which later lines are told from rows. */
   readonly kinds?: readonly CellKind[];
   /** The index of the first date column, used to recognise total rows below the table. */
@@ -52,11 +57,9 @@ export interface CsvLayout extends StatedZone {
   readonly isExact?: boolean;
 }
 
-export interface CsvHints extends LineHints, Pick<CsvLayout, 'hasShortRows' | 'isList'> {
+export interface CsvHints extends LineHints, Pick<CsvLayout, 'isList' | 'missing'> {
   readonly separator?: string | undefined;
   readonly escape?: string | undefined;
-  /** Column names for a file without a header. */
-  readonly columns?: readonly string[] | undefined;
   /** Columns that the user has named, which the header therefore has. */
   readonly names?: readonly string[] | undefined;
   /** False keeps the columns of a table that has one for each time of day. */
@@ -91,21 +94,16 @@ export function findCsvLayout(
   const escaping = { escape: hints.escape ?? '' };
   const quote = usesSingleQuotes(sample) ? "'" : '"';
   const [from = 0] = hints.headerLines ?? [];
-  let best: { separator: string; rows: readonly SampleRow[] } | undefined;
-  let most = 0;
-  for (const separator of separators === undefined ? SEPARATORS : [separators]) {
-    const rows = sampleRows(sample, isWhole, { separator, quote, ...escaping });
-    const { width, count } = commonWidth(rows.filter(({ line }) => line >= from));
-    // A separator that does not occur in the file yields a single column.
-    const score = width > 1 ? count + width / 1000 : 0.5;
-    if (score <= most || (separator === BLANKS && most > 0.5)) continue;
-    best = { separator, rows };
-    most = score;
-  }
-  if (best === undefined || best.rows.length === 0) return undefined;
+  const best = (separators === undefined ? SEPARATORS : [separators])
+    .map((separator) => {
+      const rows = sampleRows(sample, isWhole, { separator, quote, ...escaping });
+      return splitOf(separator, rows, from);
+    })
+    .reduce((best, other) => (isBetter(other, best) ? other : best));
+  if (best.rows.length === 0) return undefined;
   const { separator } = best;
   const rows = declared === undefined ? best.rows : best.rows.slice(1);
-  const { rowLines, hasShortRows, isList } = hints;
+  const { rowLines, hasShortRows, isList, missing = [] } = hints;
   const format = {
     separator,
     quote,
@@ -113,12 +111,35 @@ export function findCsvLayout(
     ...(rowLines && { rowLines, firstLine: rowLines[0] }),
     ...(hasShortRows && { hasShortRows }),
     ...(isList && { isList }),
+    ...(missing.length > 0 && { missing }),
   };
   if (hints.columns === undefined) {
-    return { ...format, ...(annotatedLayout(sample, rows) ?? layoutOf(rows, hints)) };
+    const isBlanks = separator === BLANKS;
+    return { ...format, ...(annotatedLayout(sample, rows) ?? layoutOf(rows, hints, isBlanks)) };
   }
   const headerLine = hints.headerLines?.[1] ?? (declared === undefined ? 0 : 1);
   return { ...format, columns: hints.columns, headerLine };
+}
+
+type Split = ReturnType<typeof splitOf>;
+
+/** Measures how regular the lines from `from` on are when they are split at one separator. */
+function splitOf(separator: string, rows: readonly SampleRow[], from: number) {
+  const own = rows.filter(({ line }) => line >= from);
+  const run = longestRun(own);
+  const count = own.filter(({ cells }) => cells.length === run.width).length;
+  // A separator that does not occur in the file yields a single column.
+  return { separator, rows, run, score: run.width > 1 ? count + run.width / 1000 : 0 };
+}
+
+function isBetter(split: Split, best: Split): boolean {
+  if (isPreambleOf(best.run, split.run) && split.score > 0) return true;
+  if (isPreambleOf(split.run, best.run) && best.score > 0) return false;
+  if (split.separator !== BLANKS || best.score === 0) return split.score > best.score;
+  // Blanks beat another separator only if that occurs in prose above a table of values.
+  const hasValues = ({ run }: Split) => run.rows.at(-1)?.cells.some(isValue) === true;
+  const isBelowProse = isAbove(best.run, split.run) && !hasValues(best);
+  return isBelowProse && hasValues(split) && split.score > best.score;
 }
 
 function declaredSeparator(sample: Uint8Array): string | undefined {
@@ -151,28 +172,11 @@ function sampleRows(
       plainCell(reader.text(field)),
     );
     if (cells.every((cell) => cell === '' || RULE.test(cell)) || isAnnotation(cells[0])) continue;
-    rows.push({ line: reader.line, cells });
+    const isQuoted = reader.bytes[reader.starts[0]! - 1] === format.quote.charCodeAt(0);
+    rows.push({ line: reader.line, cells, isQuoted });
   }
   return rows;
 }
-
-/**
- * Returns the most common column count; ties go to the later rows. Single-cell lines are treated as
- * a preamble if other rows are wider.
- */
-function commonWidth(rows: readonly SampleRow[]): {
-  readonly width: number;
-  readonly count: number;
-} {
-  const counts = new Map<number, number>();
-  for (const { cells } of rows) counts.set(cells.length, (counts.get(cells.length) ?? 0) + 1);
-  if ([...counts].some(([each, count]) => each > 1 && count > 1)) counts.delete(1);
-  let width = 0;
-  for (const [each, count] of counts) if (count >= (counts.get(width) ?? 0)) width = each;
-  return { width, count: counts.get(width) ?? 0 };
-}
-
-type TableLayout = Omit<CsvLayout, 'separator' | 'quote'>;
 
 /** In InfluxDB's annotated CSV, the header is the first row that is no annotation or comment. */
 function annotatedLayout(sample: Uint8Array, rows: readonly SampleRow[]): TableLayout | undefined {
@@ -183,59 +187,4 @@ function annotatedLayout(sample: Uint8Array, rows: readonly SampleRow[]): TableL
   if (!isAnnotated && !header.cells.some(isTypedName)) return undefined;
   const columns = header.cells.map(annotatedName);
   return { columns, headerLine: header.line, isAnnotated: true, separatesIntegers: true };
-}
-
-function layoutOf(all: readonly SampleRow[], hints: CsvHints): TableLayout {
-  const { headerLines = [], rowLines, unpivots, names: known = [] } = hints;
-  const [from = 0, until = 0] = headerLines;
-  const [firstLine, lastLine = Number.POSITIVE_INFINITY] = rowLines ?? [];
-  const within = all.filter(({ line }) => from <= line && line <= lastLine);
-  const rows = rowLines === undefined ? firstTable(within) : within;
-  const stated = rows.filter(({ line }) => line <= until);
-  const width = stated.at(-1)?.cells.length ?? commonWidth(rows).width;
-  const below = rows.filter(({ line }) => line > until);
-  const { header, first, kinds, timeAt } = findHeader(rows, commonWidth(below).width || width, {
-    header: stated.at(-1),
-    firstLine,
-    names: known,
-  });
-  if (header === undefined || (until > 0 && stated.length === 0))
-    return { columns: [], headerLine: 0 };
-  const top = all.filter(({ line }) => line < (first?.line ?? header.line + 1));
-  const body = first === undefined ? [] : rows.filter(({ line }) => line >= first.line);
-  const { names, lines } = until > 0 ? joinedNames(stated) : headerNames(top, header);
-  const columns = columnNames(names, body, width);
-  const slots = unpivots === false ? undefined : findTimeSlots(columns, body);
-  const units = top.flatMap(({ line, cells }) => (line > header.line && cells[timeAt ?? 0]) || []);
-  return {
-    columns,
-    headerLine: header.line,
-    ...(first !== undefined && { firstLine: first.line }),
-    kinds,
-    ...(timeAt !== undefined && { timeAt }),
-    ...(lines.length > 1 && {
-      joined: { lines, columns: columnNames(plainNames(header.cells), body, width) },
-    }),
-    ...(slots !== undefined && { slots }),
-    ...statedZone(
-      top.filter(({ line }) => line < header.line),
-      units,
-    ),
-  };
-}
-
-/** Gives every column a unique name, except unnamed columns that are entirely empty. */
-export function columnNames(
-  cells: readonly string[],
-  rows: readonly SampleRow[],
-  commonWidth: number,
-): readonly string[] {
-  // A few rows with more values than names indicate a separator inside a value.
-  const width = Math.max(cells.length, commonWidth);
-  const names = Array.from({ length: width }, (_, at) => {
-    const name = cells[at] ?? '';
-    const isUsed = rows.some(({ cells: values }) => !isMissing(values[at] ?? ''));
-    return name === '' && isUsed ? `column_${at + 1}` : name;
-  });
-  return distinctNames(names).map((name, at) => (names[at] === '' ? '' : name));
 }

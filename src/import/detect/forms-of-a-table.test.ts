@@ -320,6 +320,41 @@ test('a column without any number is skipped, however its cells are marked', () 
   });
 });
 
+test.each(['MM', '9999', '-999.9', 'unknown'])(
+  'a column that has only the declared marker %s is empty',
+  (marker) => {
+    const text = `time,buoy,wind,gust\n2026-12-18,a,1.5,${marker}\n2026-12-19,a,2,${marker}\n`;
+    expect(readText(text, { missing: [marker] }).guess).toMatchObject({
+      decisions: [{}, {}, {}, { column: 'gust', role: 'ignored' }],
+    });
+  },
+);
+
+test('declared markers hide neither the time nor the decimal mark', () => {
+  const rows = ['MM;MM', 'MM;MM', 'MM;MM', '2026-12-18;1,5', '2026-12-19;2.125,5'];
+  const { records } = readText(`time;v\n${rows.join('\n')}\n`.replace('\n', '\n2026-12-17;1\n'), {
+    missing: ['mm'],
+  });
+  expect(records.at(-1)).toMatchObject({ MeasureValues: [{ Value: '2125.5', Type: 'DOUBLE' }] });
+});
+
+test.each(['1962-0#', '1962/0#', '1962M0#', '0#/1962'])('months such as %s are times', (form) => {
+  const [january, february] = ['1', '2'].map((month) => form.replace('#', month));
+  expect(readText(`Month,milk\n${january},589\n${february},561\n`).records[1]).toMatchObject({
+    Time: `${Date.parse('1962-02-01T00:00:00Z')}000000`,
+  });
+  // Beside a more exact time, a month is a label.
+  const { records } = readText(`date,at,n\n${january},2026-12-18,1\n${february},2026-12-19,2\n`);
+  expect(records[0]).toMatchObject({ Dimensions: [{ Name: 'date', Value: january }] });
+});
+
+test('a month may have a name, but a word that begins like one is none', () => {
+  expect(readText('when,n\nJan 1962,1\nFebruary 1962,2\nMar-1962,3\n').records[2]).toMatchObject({
+    Time: `${Date.parse('1962-03-01T00:00:00Z')}000000`,
+  });
+  expect(readText('what,n\nMarket 2024,1\nMarket 2025,2\n').guess).toHaveProperty('questions');
+});
+
 test('empty strings are omitted from measures, because WriteRecords would reject them', () => {
   const mapping = {
     time: { column: 'time', format: 'iso' },

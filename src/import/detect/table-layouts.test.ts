@@ -70,7 +70,9 @@ describe('a different table is reported, and can be selected', () => {
     ['alarm,since', `hot,${T3}`],
   ])('%s', async (header, row) => {
     const text = `${FIRST}\n${header}\n${`${row}\n`.repeat(9)}`;
-    const { rows, ignored } = await read(text);
+    await expect(read(text)).rejects.toThrow('Line 5 begins a longer table than line 1');
+    expect((await read(`${FIRST}\n${header}\n${row}\n`)).rows).toHaveLength(2);
+    const { rows, ignored } = await read(text, { headerLines: [1, 1] });
     expect(rows).toHaveLength(2);
     expect(ignored).toEqual([
       '10 lines from line 5 of a.csv: a different table (override with --header-line 5)',
@@ -123,6 +125,114 @@ test.each([
   const body = `${T1},1,2,3,4\n${T2},5,6,7,8\n`;
   const { rows } = await read(`${header}\n${body}${header}\n${body}`);
   expect(rows.map((row) => Object.keys(row).join())).toEqual(new Array(4).fill(names));
+});
+
+describe('the header is just above the longest run of rows', () => {
+  const legend = Array.from({ length: 30 }, (_, at) => `Q${at} = a flag, if it was seen\n`).join(
+    '',
+  );
+  const settings = Array.from({ length: 30 }, (_, at) => `setting ${at},${at}\n`).join('');
+  test.each([
+    ['a date and a time', 'Date,2026-12-19,\nTime,09:00:00,\nSerial,1234,\n\n'],
+    ['a legend with commas', `${legend}V = 1, 2, 3, 4, 5, 6\nT = date (YYYY,MM,DD)\n\n`],
+    ['more settings than rows', settings],
+    ['a wider line that begins like a row', `${T3},7,8,9\n`],
+    ['a line with a time and words', `${T3},exported by,admin\n`],
+    ['a title as wide as the table', 'Date of export,plant,floor\nunknown\n\n'],
+  ])('below %s', async (_, preamble) => {
+    for (const separator of [',', ';']) {
+      const { rows } = await read(preamble + FIRST.replaceAll(',', separator));
+      expect(rows).toEqual([
+        { time: T1, a: '1', b: '2' },
+        { time: T2, a: '3', b: '4' },
+      ]);
+    }
+  });
+
+  test('also if it has no usual name for the time', async () => {
+    const { rows } = await read(`Date,2026-12-19\nTime,09:00\nWhen,a\n${T1},1\n${T2},2\n`);
+    expect(rows[0]).toEqual({ When: T1, a: '1' });
+  });
+
+  test('between blanks, below prose with commas', async () => {
+    const text = '# Monthly means, in ppm\n# year month co2\n1958 3 315.7\n1958 4 317.5\n';
+    expect((await read(text)).rows[1]).toEqual({ year: '1958', month: '4', co2: '317.5' });
+  });
+
+  test('unless a line above it is a row too', async () => {
+    await expect(read(`${T3},5,6\n${FIRST}`)).rejects.toThrow('Use --header-line 2 to leave out');
+    const station = 'Station,Lat,Lon\nWeir,52.1,7.3\ndevice,kw,parts\na,1.5,2\nb,2.5,3\n';
+    await expect(read(station)).rejects.toThrow('Use --header-line 3 to leave out');
+  });
+});
+
+describe('names are assigned to rows of another width', () => {
+  const [first, second] = [
+    { time: T1, a: '1' },
+    { time: T2, a: '3' },
+  ];
+  test.each([
+    ['with row names', `"time","a"\n"1","${T1}",1\n"2","${T2}",3\n`],
+    ['with row names without quotes', `time,a\nx,${T1},1\ny,${T2},3\n`],
+    ['with row names between blanks', `"time" "a"\n"1" ${T1} 1\n"2" ${T2} 3\n`],
+    ['with a blank in the time', `time a\n${T1} 1\n${T2} 3\n`],
+    ['behind a comment marker', `# time a\n"${T1}" 1\n"${T2}" 3\n`],
+    ['behind a label', `#fields\ttime\ta\n${T1}\t1\n${T2}\t3\n`],
+  ])('%s, also below a repeated header', async (_, text) => {
+    expect((await read(text + text)).rows).toMatchObject([first, second, first, second]);
+  });
+
+  test('with the row names of a list', async () => {
+    const { rows } = await read('"mpg" "cyl"\n"Mazda RX4" 21 6\n"Valiant" 18.1 8\n');
+    expect(rows[1]).toEqual({ column_1: 'Valiant', mpg: '18.1', cyl: '8' });
+  });
+
+  test.each([
+    [`time,a\n${T1},1,2\n${T2},3,4\n`, '--header-line 1 --columns time,a,column_3 if the last'],
+    ['id,a\n1,5,7\n2,6,8\n', '--columns column_1,id,a if the first values have no name'],
+    [`time,a,b\n${T1},1\n${T2},3\n`, 'Use --short-rows if the rows lack their last values'],
+    [`Plant,North,Hall\ntime,a\n${T1},1,2\n${T2},3,4\n`, 'Line 2 has 2 names, but the rows have 3'],
+    ['date air temp\n2026-12-18 1\n2026-12-19 3\n', /2 values. Give each value a name with/],
+  ])('but not without an explanation: %j', async (text, message) => {
+    await expect(read(text)).rejects.toThrow(message);
+  });
+
+  test('nor with --short-rows, if the time would be under another name', async () => {
+    const text = `id,time,a\n${T1},1\n${T2},3\n`;
+    await expect(read(text, { hasShortRows: true })).rejects.toThrow('has 3 names, but the rows');
+  });
+});
+
+describe('a line between blocks', () => {
+  const blocks = (one: string, other: string) => `${one}\n${T1},1\n${T2},2\n\n${other}\n${T3},3\n`;
+  test.each([
+    ['Sensor,freezer\ntime,v', 'Sensor,oven\ntime,v'],
+    ['Sensor,1\ntime,v', 'Sensor,2\ntime,v'],
+    ['Sensor,freezer\ntime,v', 'Sensor,oven'],
+    ['# Probe 2024\ntime,v', '# Probe 2025\ntime,v'],
+    ['Freezer\ntime,v', 'Oven\ntime,v'],
+    ['Freezer,north\ntime,v', 'Oven,south\ntime,v'],
+    ['time,v', 'Oven\ntime,v'],
+    ['time,v\n,°C', 'time,v\n,°F'],
+  ])('stops the import if it differs from the first: %j, %j', async (one, other) => {
+    const text = blocks(one, other);
+    await expect(read(text)).rejects.toThrow('may begin a block of another series');
+    const firstLine = one.split('\n').length + 1;
+    expect((await read(text, { rowLines: [firstLine] })).rows).toHaveLength(3);
+    expect((await read(text, { rowLines: [firstLine, firstLine + 1] })).rows).toHaveLength(2);
+  });
+
+  test('is ignored if only its date differs', async () => {
+    const top = (day: string) => `Sensor,oven\nExported,${day}\ntime,v\n,°C`;
+    const { rows, ignored } = await read(blocks(top(T1), top(T3)));
+    expect(rows).toHaveLength(3);
+    expect(ignored).toContain('line 10 of a.csv: repeated header');
+  });
+});
+
+test('a declared marker makes no row a line of units', async () => {
+  const { rows } = await read('unit,rain\nm,MM\nfeet,1\nmiles,3\n', { missing: ['MM'] });
+  expect(rows).toHaveLength(3);
 });
 
 test('units may be a comment, like the header above them', async () => {

@@ -75,6 +75,11 @@ export function isMissingNumber(text: string): boolean {
   return MISSING.test(text) || MISSING_NUMBER.test(text) || MISSING_WORD.test(text);
 }
 
+/** Returns the number that a missing-value marker stands for, or NaN. */
+export function markerNumber(text: string): number {
+  return Number(text.replace(',', '.'));
+}
+
 export interface SourceColumn {
   readonly name: string;
   readonly profile: ColumnProfile;
@@ -103,14 +108,14 @@ export class ColumnProfile {
   /** How many of the doubtful cells are words that are valid values in a string column. */
   words = 0;
   /** The built-in missing-value markers that occur, in lower case, including the empty string. */
-  readonly markers = new Map<string, Occurrences>();
+  markers = new Map<string, Occurrences>();
   /** Sentinels such as -999. They are excluded from `smallest`. */
   readonly sentinels = new Map<number, Occurrences>();
   booleans = 0;
   /** The number of cells that parse with each decimal mark. Most parse with both. */
-  readonly numbers = { '.': 0, ',': 0 };
+  numbers = { '.': 0, ',': 0 };
   /** How many of the numbers are written without a fraction. */
-  readonly integers = { '.': 0, ',': 0 };
+  integers = { '.': 0, ',': 0 };
   /** The first number that requires each decimal mark, and the first that is ambiguous. */
   readonly marks: Partial<Record<'.' | ',' | 'any', SampleCell>> = {};
   /** The largest number that is written with digits only. */
@@ -134,6 +139,8 @@ export class ColumnProfile {
   clocks = 0;
   /** The number of dates without a time of day. */
   days = 0;
+  /** How many of the dates are months, such as `1962-01`. */
+  months = 0;
   readonly orders = new DateOrders();
   /** Track the date formats that the integers fit, and the time-of-day formats that numbers fit. */
   readonly digits = new DigitDates();
@@ -143,7 +150,7 @@ export class ColumnProfile {
   /** The first timestamp without a time zone. */
   zoneless: SampleCell | undefined;
   /** Counts distinct values, except fractional numbers, which are never identifiers. */
-  readonly #distinct = new DistinctCount();
+  #distinct = new DistinctCount();
   longest = 0;
   /** The units of cells such as `12 ms`, and the profile of the numbers in these cells. */
   readonly units = new Map<string, Occurrences>();
@@ -153,7 +160,7 @@ export class ColumnProfile {
   /** The first cell that is not a number, timestamp or boolean. */
   text: SampleCell | undefined;
   /** The first few such strings that have no unit. */
-  readonly texts = new Map<string, Occurrences>();
+  texts = new Map<string, Occurrences>();
   /** A cache of values known to be strings, each with its number and unit if it has them. */
   readonly #plainTexts = new Map<string, Quantity | null>();
   #last = Number.NaN;
@@ -192,6 +199,40 @@ export class ColumnProfile {
     if (!this.#hasOnlyRange || !this.#addFraction(isText ? shortDecimal(value) : value))
       this.#addText(cellOf(value)!, line);
     else if (isText && value.length > this.longest) this.longest = value.length;
+  }
+
+  /**
+   * Returns the profile that the column would have if its cells with the user's missing-value
+   * markers were empty. No cells may be added to it.
+   */
+  withMarkers(declared: readonly string[]): ColumnProfile {
+    const lower = new Set(declared.map((marker) => marker.toLowerCase()));
+    const isDeclared = ({ text }: SampleCell) => lower.has(text.toLowerCase());
+    const copy = Object.assign(new ColumnProfile(), this as ColumnProfile);
+    copy.#distinct = this.#distinct;
+    copy.texts = new Map([...this.texts].filter(([, cells]) => !isDeclared(cells)));
+    copy.markers = new Map(this.markers);
+    for (const cells of [...this.texts.values(), ...this.markers.values()].filter(isDeclared)) {
+      const { text, count } = cells;
+      if (isMissing(text)) continue;
+      if (this.texts.has(text)) copy.markers.set(text, cells);
+      copy.filled -= count;
+      if (isMissingNumber(text)) copy.doubtful -= count;
+      if (NAN.test(text)) copy.nans -= count;
+      if (MISSING_WORD.test(text)) copy.words -= count;
+    }
+    if (this.text && isDeclared(this.text))
+      [copy.text] = [...copy.texts.values(), ...this.units.values()];
+    // Numbers are not counted by value. Beside other numbers, a marker does not change the type.
+    const ends = this.smallest > this.largest ? [] : [this.smallest, this.largest];
+    const values = new Set([...ends, ...this.sentinels.keys()]);
+    const marked = [...values].filter((value) => declared.map(markerNumber).includes(value));
+    if (marked.length > 0 && marked.length === values.size && new Set(ends).size < 2) {
+      copy.filled -= Math.max(this.numbers['.'], this.numbers[',']);
+      copy.numbers = { '.': 0, ',': 0 };
+      copy.integers = { '.': 0, ',': 0 };
+    }
+    return copy;
   }
 
   /** Which cells a CellTally may count for this column from now on. */
@@ -396,9 +437,10 @@ export class ColumnProfile {
     return true;
   }
 
-  #takeTime({ isDay, offset, seconds }: WallClockTime, text: string, line: number): void {
+  #takeTime({ isDay, isMonth, offset, seconds }: WallClockTime, text: string, line: number): void {
     this.times++;
     if (isDay) this.days++;
+    if (isMonth) this.months++;
     if (offset !== undefined) return;
     this.shown = seconds;
     this.zoneless ??= { line, text };

@@ -45,7 +45,8 @@ export type Guess = ExplainedMapping | { readonly questions: readonly Question[]
 
 type Context = ColumnContext & { readonly order: DateOrder | undefined };
 
-export function guessMapping(from: MappingInput): Guess {
+export function guessMapping(input: MappingInput): Guess {
+  const from = withDeclaredMarkers(input);
   const { hints } = from;
   const columns = from.columns.filter(
     (column) => stated('role', column, from)?.value !== 'ignored',
@@ -74,6 +75,17 @@ export function guessMapping(from: MappingInput): Guess {
     decisions: [...used.map((name) => timeDecision(name, from)), ...decisions],
     ignored: others.flatMap((column, at) => ignoredCellsOf(column, decisions[at]!, mapping)),
   };
+}
+
+/** Makes the user's missing-value markers count as empty cells in every later decision. */
+function withDeclaredMarkers(input: MappingInput): MappingInput {
+  const { missing = [] } = input.hints;
+  if (missing.length === 0) return input;
+  const columns = input.columns.map((column) => ({
+    ...column,
+    profile: column.profile.withMarkers(missing),
+  }));
+  return { ...input, columns };
 }
 
 /** Returns the date order that the user specified, which applies to all columns. */

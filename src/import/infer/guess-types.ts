@@ -39,11 +39,11 @@ export interface Question {
 }
 
 /**
- * Whether `count` cells are a large enough majority to decide the column's type. `missing` is the
- * number of cells that the user has declared missing.
+ * Whether `count` cells are a large enough majority to decide the column's type. `kept` is the
+ * number of missing-value markers that the user has declared to be values.
  */
-function isMost(count: number, { filled, doubtful }: ColumnProfile, missing = 0): boolean {
-  return count > 0 && count >= 2 * (filled - doubtful - missing - count);
+function isMost(count: number, { filled, doubtful }: ColumnProfile, kept = 0): boolean {
+  return count > 0 && count >= 2 * (filled - doubtful + kept - count);
 }
 
 /** Returns the decimal mark that most columns use, or undefined if it is ambiguous. */
@@ -82,11 +82,11 @@ export function mayHaveThousands({ marks, largestPlain }: ColumnProfile): boolea
 }
 
 /** Whether the cells are numbers, many of them with a unit. A stray unit is merely a bad cell. */
-export function hasUnits(profile: ColumnProfile, missing = 0): boolean {
+export function hasUnits(profile: ColumnProfile, kept = 0): boolean {
   const { amounts, numbers, hasCertainUnit } = profile;
   if (amounts === undefined || !hasCertainUnit) return false;
   const plain = Math.max(numbers['.'], numbers[',']);
-  return isMost(amounts.filled + plain, profile, missing) && !isMost(plain, profile, missing);
+  return isMost(amounts.filled + plain, profile, kept) && !isMost(plain, profile, kept);
 }
 
 /** Whether most cells are numbers, with either decimal mark. */
@@ -121,11 +121,12 @@ export function hasBooleanLetters(name: string, profile: ColumnProfile): boolean
   return texts.size === 2 || !ABBREVIATED.test(name);
 }
 
-export function guessType(profile: ColumnProfile, mark: DecimalMark, missing = 0): StoredType {
+export function guessType(profile: ColumnProfile, mark: DecimalMark, kept = 0): StoredType {
   const { numbers, booleans, times } = profile;
-  if (isMost(booleans, profile, missing)) return 'boolean';
-  if (isMost(times, profile, missing)) return 'timestamp';
-  if (hasCodes(profile, mark) || !isMost(numbers[mark], profile, missing)) return 'varchar';
+  if (isMost(booleans, profile, kept)) return 'boolean';
+  // Months are labels, such as a billing period, unless they are the time of the rows.
+  if (isMost(times, profile, kept) && profile.months < times) return 'timestamp';
+  if (hasCodes(profile, mark) || !isMost(numbers[mark], profile, kept)) return 'varchar';
   return numberType(profile, mark);
 }
 

@@ -8,7 +8,7 @@ import type { ColumnDecision } from './column-decision.ts';
 import type { SourceColumn } from './column-profile.ts';
 import { guessTimeFormat, hasUnits, type Question } from './guess-types.ts';
 import { isIn, type MappingInput } from './mapping-input.ts';
-import { missingByFlags, wordsOf } from './missing-markers.ts';
+import { keptCells, wordsOf } from './missing-markers.ts';
 
 /** Asks about a column whose values do not fit what has been decided for it. */
 export function columnQuestion(
@@ -35,7 +35,7 @@ function unitQuestion(
   { name, profile }: SourceColumn,
   { hints }: MappingInput,
 ): Question | undefined {
-  if (!hasUnits(profile, missingByFlags(profile, hints))) return undefined;
+  if (!hasUnits(profile, keptCells(profile, hints))) return undefined;
   const [first, second] = profile.units.values();
   if (second === undefined && profile.numbers['.'] + profile.numbers[','] === 0) return undefined;
   const why =

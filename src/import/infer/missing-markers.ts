@@ -6,6 +6,7 @@ import { type ColumnDecision, flagValue, type IgnoredCells } from './column-deci
 import {
   type ColumnProfile,
   isMissing,
+  markerNumber,
   type Occurrences,
   type SourceColumn,
   TEXTS_MAX,
@@ -25,24 +26,18 @@ export function outlyingSentinels(
     .map(([, cells]) => cells);
 }
 
-function markerNumber(text: string): number {
-  return Number(text.replace(',', '.'));
+/** Returns the strings of a column that are values, including markers that the user has kept. */
+export function wordsOf(profile: ColumnProfile, hints: MappingHints): readonly Occurrences[] {
+  return [...profile.texts.values(), ...keptMarkers(profile, hints)];
 }
 
-/** Returns the strings of a column that are values, given what the user has declared missing. */
-export function wordsOf(
-  { texts, markers }: ColumnProfile,
-  { missing = [], notMissing = [] }: MappingHints,
-): readonly Occurrences[] {
-  return [
-    ...[...texts.values()].filter(({ text }) => !isIn(missing, text)),
-    ...[...markers.values()].filter(({ text }) => isIn(notMissing, text)),
-  ];
+/** Returns the number of cells whose built-in marker the user has declared to be a value. */
+export function keptCells(profile: ColumnProfile, hints: MappingHints): number {
+  return total(keptMarkers(profile, hints));
 }
 
-/** Returns by how many cells the flags change the number of missing values. It can be negative. */
-export function missingByFlags(profile: ColumnProfile, hints: MappingHints): number {
-  return total(profile.texts.values()) - total(wordsOf(profile, hints));
+function keptMarkers({ markers }: ColumnProfile, { notMissing = [] }: MappingHints) {
+  return [...markers.values()].filter(({ text }) => isIn(notMissing, text));
 }
 
 function total(all: Iterable<Occurrences>): number {
@@ -57,7 +52,8 @@ export function ignoredCellsOf(
 ): readonly IgnoredCells[] {
   const markers = [...profile.markers.values()].filter(({ text }) => text !== '');
   if (ignored !== undefined) {
-    const cells = profile.filled + total(markers.filter(({ text }) => isMissing(text)));
+    const uncounted = markers.filter(({ text }) => isMissing(text) || isIn(missing, text));
+    const cells = profile.filled + total(uncounted);
     return column === '' && cells === 0 ? [] : [{ column, cells, ...ignored }];
   }
   // A row without a time or a measure name is rejected.

@@ -21,7 +21,7 @@ import {
 } from './guess-types.ts';
 import { SINGLE_MEASURE } from './mapping.ts';
 import { hasRoleFlag, isIn, type MappingInput, tableColumnOf } from './mapping-input.ts';
-import { missingByFlags, wordsOf } from './missing-markers.ts';
+import { keptCells, wordsOf } from './missing-markers.ts';
 import type { DecimalMark } from './number-text.ts';
 
 type Claim = Partial<Pick<ColumnDecision, 'role' | 'type' | 'name' | 'ignored'>>;
@@ -153,10 +153,10 @@ function positionsOf(columns: readonly SourceColumn[]): ReadonlyMap<string, numb
 }
 
 function guessedType({ name, profile }: SourceColumn, context: ColumnContext): StoredType {
-  const missing = missingByFlags(profile, context.hints);
+  const kept = keptCells(profile, context.hints);
   if (hasBooleanLetters(name, profile)) return 'boolean';
-  if (!context.isExact && hasUnits(profile, missing)) return 'double';
-  const type = guessType(profile, decimalMarkOf(profile, context.decimal), missing);
+  if (!context.isExact && hasUnits(profile, kept)) return 'double';
+  const type = guessType(profile, decimalMarkOf(profile, context.decimal), kept);
   // A timestamp in an unknown time zone could be off by hours, so it is stored as a string.
   const { zone, zoneColumn } = context.time ?? {};
   const isPerRow = zoneColumn !== undefined && zoneIn(name) === undefined;

@@ -32,6 +32,7 @@ const LINE_FEED = 0x0a;
 const SUPPORTED: ReadonlySet<string> = new Set([
   ...['separator', 'quote', 'escape', 'isExact'],
   ...['columns', 'headerLine', 'firstLine', 'kinds', 'timeAt', 'zone', 'hasShortRows'],
+  ...['missing', 'offset'],
 ]);
 
 const COMMENT = 0x23;

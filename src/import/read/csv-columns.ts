@@ -22,10 +22,13 @@ export class CsvColumns {
   /** The number of cells up to the last named one. */
   #needed = 0;
   readonly #hasShortRows: boolean;
+  /** Between blanks, an empty cell leaves no trace, so a short row may lack any of its values. */
+  readonly #isBlanks: boolean;
 
-  constructor(layout: Pick<CsvLayout, 'columns' | 'laterColumns' | 'hasShortRows'>) {
+  constructor(layout: Pick<CsvLayout, 'columns' | 'laterColumns' | 'hasShortRows' | 'separator'>) {
     const { columns: header, laterColumns: later = [], hasShortRows = false } = layout;
     this.#hasShortRows = hasShortRows;
+    this.#isBlanks = layout.separator === ' ';
     this.names = [...header, ...later];
     for (const [at, name] of this.names.entries()) {
       if (name !== '') this.#indexesByName.set(name.toLowerCase(), at);
@@ -80,7 +83,8 @@ export class CsvColumns {
     if ((cells.length >= needed || this.#hasShortRows) && filled <= this.header.length)
       return undefined;
     const has = cells.length < needed ? cells.length : filled;
-    const advice = has < needed ? ' If it lacks the last ones, use --short-rows.' : '';
+    const mayBeShort = has < needed && !this.#isBlanks;
+    const advice = mayBeShort ? ' If it lacks the last ones, use --short-rows.' : '';
     return `The row has ${has} ${has === 1 ? 'value' : 'values'} for ${needed} columns.${advice}`;
   }
 }

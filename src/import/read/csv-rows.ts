@@ -6,6 +6,7 @@
 
 import { CsvReader } from '../../codecs/csv/api.ts';
 import { type CsvLayout, plainCell } from '../detect/csv-layout.ts';
+import { withWholeTimes } from '../detect/csv-widths.ts';
 import { withoutRunsOfBlanks } from '../detect/runs-of-blanks.ts';
 import { CsvColumns } from './csv-columns.ts';
 import { CsvSections } from './csv-sections.ts';
@@ -125,7 +126,7 @@ export class CsvRows implements RowReader {
       const text = isExact ? reader.text(field) : plainCell(reader.text(field));
       cells[field] = text === '' && !this.#isEmptyText(field) ? null : text;
     }
-    return cells;
+    return this.#layout.joinsTimes ? withWholeTimes(cells) : cells;
   }
 
   /** Only Tessera's own files distinguish an empty string from NULL, by quoting it. */

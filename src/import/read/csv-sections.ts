@@ -11,7 +11,8 @@
  *
  * As at the top of the file (csv-header.ts), a line that can be read as a row is a row. Other lines
  * without any value are held back until the next row shows whether they are a header. If they are
- * not, they are passed on as rows, and so are rejected with their line numbers.
+ * not, they are passed on as rows, and so are rejected with their line numbers. A title above a
+ * repeated header may name another series, and then stops the import (csv-titles.ts).
  */
 
 import { namesTimeOfRow } from '../../base/time/time-names.ts';
@@ -19,19 +20,26 @@ import { AmbiguousLines } from '../detect/ambiguous-lines.ts';
 import {
   type CellKind,
   describesColumns,
+  isMessage,
   isTimeName,
+  isUnits,
   isValue,
   kindOf,
+  lastFilled,
   nameCount,
   plainNames,
   type SampleRow,
   typedCells,
+  withoutMarkers,
 } from '../detect/csv-cells.ts';
-import { type CsvLayout, columnNames, RULE, SEPARATOR_LINE } from '../detect/csv-layout.ts';
+import { type CsvLayout, RULE, SEPARATOR_LINE } from '../detect/csv-layout.ts';
 import { headerNames } from '../detect/csv-names.ts';
+import { columnNames } from '../detect/csv-table.ts';
+import { alignedNames } from '../detect/csv-widths.ts';
 import { isAnnotation } from '../detect/influx-annotations.ts';
 import { isMissing } from '../infer/column-profile.ts';
 import type { Cells, CsvColumns } from './csv-columns.ts';
+import { CsvTitles } from './csv-titles.ts';
 import type { IgnoredLines, IgnoredReason } from './ignored-lines.ts';
 import type { SourceRow } from './rows.ts';
 
@@ -43,21 +51,22 @@ const TOTAL =
 const FOOTER = /^(?:\(?\d+ rows?(?: in set)?\b.*|(?:end|ende|eof|fin)\b[\w ]*[.]?|[*=_-]{3,}.*)$/i;
 /** Part of a timestamp that does not start with a digit, such as `Dec 18, 2026`. */
 const DATE_DIGITS = /\d\d\D{1,3}\d\d|\d{4}/;
-const MESSAGE =
-  /^\W*(?:err(?:or)?|warn(?:ing)?|info|fault|fehler|invalid|offline|re(?:start|set|boot))\b/i;
 const HELD_ROWS_MAX = 64;
-const PREAMBLE_KEYS_MAX = 500;
+const TITLE_CHARS_MAX = 60;
 
 const ABOVE = { reason: 'text above the header', flag: '--header-line' };
 const REPEATED = { reason: 'repeated header' };
+const CHANGED = { reason: 'a changed header, whose columns are matched by name' };
+const BETWEEN = { reason: 'text between the blocks of the table' };
 
 export class CsvSections {
   readonly #layout: CsvLayout;
   readonly #columns: CsvColumns;
   readonly #ignored: IgnoredLines;
   readonly #emit: (row: SourceRow) => void;
-  /** The shapes of the lines above the first row, which recur in concatenated files. */
-  readonly #preamble = new Set<string>();
+  readonly #titles = new CsvTitles();
+  /** The names in the first header, as they are written. */
+  #written = '';
   /** Whether a line such as units lies between the first header and its rows. */
   #hasUnits = false;
   /** The index of the time column in the current header. */
@@ -87,10 +96,10 @@ export class CsvSections {
     const { headerLine, joined, separator } = this.#layout;
     this.#lastLine = line;
     if (line === 1 && SEPARATOR_LINE.test(cells.join(separator))) return;
+    if (line === headerLine) this.#written = textOf(cells).join();
+    if (line < headerLine && this.#isTimedRow(cells)) this.#titles.clear();
+    else if (line !== headerLine) this.#titles.add(cells);
     if (line === headerLine || joined?.lines.includes(line)) return;
-    if (line < headerLine && cells[0] && this.#preamble.size < PREAMBLE_KEYS_MAX) {
-      this.#preamble.add(shapeOf(cells));
-    }
     if (line > headerLine && decoration(cells) === undefined) this.#hasUnits = true;
     const below = { reason: 'units or other text below the header', flag: `--row-lines ${line}` };
     this.#ignored.add(decoration(cells) ?? (line < headerLine ? ABOVE : below), line, cells);
@@ -122,12 +131,12 @@ export class CsvSections {
     const why = this.#whyIgnored(cells);
     if (why !== undefined) {
       this.#ignored.add(why, line, cells);
-    } else if (this.#layout.isExact || this.#hasValues(cells) || this.#isReadable(cells)) {
+    } else if (this.#layout.isExact || this.#isRow(cells)) {
       if (this.#held.length > 0) this.flush(cells);
       this.#pass(line, cells);
     } else {
       if (this.#held.length === HELD_ROWS_MAX) this.flush();
-      this.#held.push({ line, cells: cells.map((cell) => cell ?? '') });
+      this.#held.push({ line, cells: textOf(cells) });
     }
   }
 
@@ -154,10 +163,10 @@ export class CsvSections {
 
   #pass(line: number, cells: Cells): void {
     if (this.#other?.looksAlike === false && this.#fits(cells)) this.#other = undefined;
-    this.#lastLine = line;
     if (this.#other !== undefined) this.#ignored.add(this.#other.why, line, cells);
-    else if (this.#isPreamble(cells)) this.#ignored.add(ABOVE, line, cells);
+    else if (this.#isTitle(cells)) this.#takeTitle(line, cells);
     else this.#emit(this.#rowOf(line, cells));
+    this.#lastLine = line;
   }
 
   #rowOf(line: number, cells: Cells): SourceRow {
@@ -171,13 +180,46 @@ export class CsvSections {
     return columns.rowOf(line, cells);
   }
 
-  #isPreamble(cells: Cells): boolean {
+  #isRow(cells: Cells): boolean {
+    return !this.#isTitle(cells) && (this.#hasValues(cells) || this.#isReadable(cells));
+  }
+
+  /** Whether the line is no row, and resembles one above the first row. */
+  #isTitle(cells: Cells): boolean {
+    if (!this.#titles.resembles(cells) || this.#isTimedRow(cells)) return false;
     const isShaped = cells.length === this.#columns.header.length && cells.at(-1) !== null;
-    return (
-      !isShaped &&
-      this.#preamble.has(shapeOf(cells)) &&
-      !this.#hasTime(cells) &&
-      !isValue(cells[0] ?? '')
+    return !isShaped || this.#needsTime;
+  }
+
+  /** Whether a line without a timestamp is certainly no row. */
+  get #needsTime(): boolean {
+    const name = this.#columns.header[this.#timeAt ?? -1] ?? '';
+    const isSeries = this.#timeAt === 0 || namesTimeOfRow(name);
+    return !this.#layout.isList && isSeries && this.#kinds[this.#timeAt!] === 'time';
+  }
+
+  #isTimedRow(cells: Cells): boolean {
+    const time = cells[this.#timeAt ?? -1] ?? '';
+    return this.#hasWidth(cells) && this.#hasTime(cells) && kindOf(time) !== 'text';
+  }
+
+  /** Throws AmbiguousLines if the title says something else than that of the first block. */
+  #takeTitle(line: number, cells: Cells): void {
+    const isEqual = this.#titles.has(cells);
+    const { rowLines, headerLine, firstLine = headerLine + 1, joined } = this.#layout;
+    if (isEqual || rowLines !== undefined || isMessage(textOf(cells))) {
+      this.#ignored.add(BETWEEN, line, cells);
+      return;
+    }
+    const header = joined ? {} : { headerLines: [headerLine, headerLine] as const };
+    const text = cells.filter(Boolean).join(' ').slice(0, TITLE_CHARS_MAX);
+    throw new AmbiguousLines(
+      `Line ${line} ('${text}') may begin a block of another series. To keep the blocks apart, ` +
+        'import each with its own --row-lines and a constant such as --dimensions sensor=a.',
+      [
+        { when: 'for the block above it', hints: { ...header, rowLines: [firstLine, line - 1] } },
+        { when: 'if all blocks are one series', hints: { ...header, rowLines: [firstLine] } },
+      ],
     );
   }
 
@@ -218,8 +260,9 @@ export class CsvSections {
 
   /** Whether a line without values is a row all the same, because it has no words in their place. */
   #isReadable(cells: Cells): boolean {
-    if (!this.#hasWidth(cells) || this.#isRepeated(cells) || this.#isPreamble(cells)) return false;
-    return typedCells({ cells: cells.map((cell) => cell ?? '') }, this.#kinds).words.length === 0;
+    if (!this.#hasWidth(cells) || this.#isRepeated(cells)) return false;
+    const values = withoutMarkers(textOf(cells), this.#layout.missing);
+    return typedCells({ cells: values }, this.#kinds).words.length === 0;
   }
 
   /** Whether the line has the width of the current table, and no word in its time column. */
@@ -245,10 +288,14 @@ export class CsvSections {
   }
 
   #takeRepeatedHeader(held: readonly SampleRow[], next: Cells | undefined): boolean {
-    const { columns, timeAt, joined, kinds = [] } = this.#layout;
-    const body = [{ line: 0, cells: (next ?? []).map((cell) => cell ?? '') }];
-    const namesOf = (header: SampleRow) =>
-      columnNames(joined ? headerNames(held, header).names : plainNames(header.cells), body, 0);
+    const { columns, timeAt, joined, offset, kinds = [] } = this.#layout;
+    const body = [{ line: 0, cells: textOf(next ?? []) }];
+    const isEqual = ({ cells }: SampleRow) => cells.join() === this.#written;
+    const namesOf = (header: SampleRow) => {
+      if (joined) return columnNames(headerNames(held, header).names, body);
+      if (isEqual(header)) return columns;
+      return columnNames(plainNames(alignedNames(header.cells, offset)), body);
+    };
     const candidates = held
       .map((row) => ({ row, names: namesOf(row) }))
       .filter(({ names }) => this.#isRepeated(names));
@@ -270,15 +317,23 @@ export class CsvSections {
         this.#other = undefined;
       }
       const isHeader = candidates.some((each) => each.row === row);
-      if (!isHeader && this.#mayBeRow(row, header)) this.#passHeld(row);
-      else this.#ignored.add(REPEATED, row.line, row.cells);
+      const isLevel = joined && headerNames(held, header).lines.includes(row.line);
+      const isTitle = this.#isTitle(row.cells) || (this.#needsTime && row.line < header.line);
+      // Units may be new, but they must not differ from those of the same columns.
+      const isNewUnits =
+        row.line > header.line && isUnits(row) && !(this.#hasUnits && isEqual(header));
+      if (isHeader || isLevel)
+        this.#ignored.add(isEqual(header) ? REPEATED : CHANGED, row.line, row.cells);
+      else if (!isTitle && this.#mayBeRow(row, header)) this.#passHeld(row);
+      else if (isNewUnits || next === undefined) this.#ignored.add(BETWEEN, row.line, row.cells);
+      else this.#takeTitle(row.line, row.cells);
     }
     return true;
   }
 
   /** Whether a line beside a repeated header may be a row, instead of its title or its units. */
   #mayBeRow(row: SampleRow, header: SampleRow): boolean {
-    if (!this.#hasWidth(row.cells) || this.#preamble.has(shapeOf(row.cells))) return false;
+    if (!this.#hasWidth(row.cells) || this.#titles.has(row.cells)) return false;
     // A key of a list can be any word, so only the first header shows whether the list has units.
     const mayBeUnits = row.line > header.line && (this.#hasUnits || !this.#layout.isList);
     const mayDescribe = mayBeUnits || this.#layout.joined || this.#timeAt === 0;
@@ -289,6 +344,7 @@ export class CsvSections {
   #takeOtherTable(held: readonly SampleRow[], next: Cells): boolean {
     const header = held.find(
       ({ cells }) =>
+        !this.#isTitle(cells) &&
         (cells.length === next.length || lastFilled(cells) === lastFilled(next)) &&
         nameCount(cells) >= Math.max(2, lastFilled(cells) - 1) &&
         !cells.some((cell) => cell !== '' && kindOf(cell) === 'empty'),
@@ -312,7 +368,7 @@ export class CsvSections {
     if (!this.#hasWidth(next)) return isApart || this.#hasNamedTime;
     const { words, hasBadTime } = typedCells(header, this.#kinds);
     const typed = this.#kinds.filter((kind) => kind === 'time' || kind === 'number');
-    const isNames = words.length === typed.length && !cells.some((cell) => MESSAGE.test(cell));
+    const isNames = words.length === typed.length && !isMessage(cells);
     const isNarrower = !this.#fits(next) && lastFilled(next) < lastFilled(this.#columns.header);
     if (this.#hasNamedTime) {
       if (isNames && isTimeName(cells[this.#timeAt!] ?? '')) return true;
@@ -338,14 +394,8 @@ export class CsvSections {
   }
 }
 
-/** The number of cells up to the last one that is not empty. */
-function lastFilled(cells: Cells): number {
-  return cells.findLastIndex(Boolean) + 1;
-}
-
-/** Lines such as `Exported,2026-12-18` recur with other values, but with this much in common. */
-function shapeOf(cells: Cells): string {
-  return `${lastFilled(cells)} ${cells[0]}`;
+function textOf(cells: Cells): readonly string[] {
+  return cells.map((cell) => cell ?? '');
 }
 
 function decoration(cells: Cells): IgnoredReason | undefined {

@@ -9,7 +9,13 @@ import { scaled } from '../../../test/harness/scale.ts';
 import { storeOf } from '../../../test/support/inputs/packed-files.ts';
 import { testSeed } from '../../../test/support/test-seed.ts';
 import { recordsOf } from '../../codecs/columns/column-reader.ts';
-import { openSources, surveyFiles, surveyMapping } from './api.ts';
+import {
+  AmbiguousLines,
+  openSources,
+  type SourceHints,
+  surveyFiles,
+  surveyMapping,
+} from './api.ts';
 import { importBatches } from './batches.ts';
 
 type Line = readonly string[];
@@ -86,7 +92,14 @@ test('cells in = stored + rejected + ignored', async () => {
       const lines = all.flatMap((each, at) => linesOf(each, 13 + at));
       const cellsOn = (line: Line) => line.filter((cell) => cell !== '').length;
       const store = storeOf(Buffer.from(lines.map((line) => `${line.join(separator)}\n`).join('')));
-      const survey = await surveyFiles(store, await openSources(store, { path: 'a.csv' }, {}));
+      const surveyed = async (hints: SourceHints) =>
+        await surveyFiles(store, await openSources(store, { path: 'a.csv' }, hints));
+      // Other titles above a later section may mean another series, so the import asks.
+      const survey = await surveyed({}).catch((error) => {
+        if (!(error instanceof AmbiguousLines) || all.length === 1) throw error;
+        const reading = error.readings.find(({ when }) => /one series/.test(when));
+        return reading ? surveyed(reading.hints) : Promise.reject(error);
+      });
       const hints = { time: {}, dimensions: {}, measures: {}, skipped: [] };
       const guess = surveyMapping(survey, { table: [], measureName: 'm', hints });
       if (guess === undefined || 'questions' in guess) throw new Error(JSON.stringify(guess));

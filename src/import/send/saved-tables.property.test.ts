@@ -42,6 +42,11 @@ const TITLES: readonly Cells[] = [
   ['Station', '7'],
   ['Exported', '2026-12-19 08:00'],
   ['Plant 7', 'first floor'],
+  ['Date', '2026-12-19'],
+  ['Time', '09:00:00'],
+  ['2026-12-19 08:00', '40213'],
+  ['52.1', '7.3', '61'],
+  ['kw = power (mean', 'of one minute)', 'or 0'],
   [],
 ];
 
@@ -79,12 +84,12 @@ function drawTable(random: Random): Table {
   return { columns, rows, key: isList ? 'device' : undefined };
 }
 
-/** Returns the text of the file, and the line of each row. */
-function save(random: Random, { columns, rows }: Table) {
+/** Returns the text of the file, the line of each row, and whether it has rows of two sensors. */
+function save(random: Random, { columns, rows, key }: Table) {
   const oneIn = (n: number) => random.integer(n) === 0;
   const separator = pick(random, [',', ';', '\t', '|']);
   const [isPadded, isQuoted] = [oneIn(2), oneIn(5)];
-  const titles = TITLES.filter(() => oneIn(6)).map((cells) =>
+  const titles = TITLES.filter(() => oneIn(10)).map((cells) =>
     isPadded ? columns.map((_, at) => cells[at] ?? '') : cells,
   );
   // Below a column that has no number, a unit is a value like any other.
@@ -92,17 +97,26 @@ function save(random: Random, { columns, rows }: Table) {
     rows.every((row) => /^[\d.]+$/.test(row[at]!)) ? unit : '',
   );
   const names = columns.map(({ name }) => name);
-  const header = oneIn(3) ? [names, units] : [names];
-  const lines: Cells[] = [...titles, ...header];
+  // R begins each row with its name, and gives that column no heading.
+  const hasRowNames = oneIn(8);
+  const header = oneIn(3) && !hasRowNames ? [names, units] : [names];
+  // In a list, the title of a block would be a row like any other.
+  const hasBlocks = key === undefined && oneIn(2);
+  const title = (sensor: string) => (hasBlocks ? [['Sensor', sensor]] : []);
+  const lines: Cells[] = [...titles, ...(oneIn(4) ? title('freezer') : []), ...header];
+  const sensor = pick(random, ['freezer', 'oven']);
   const repeatsAt = oneIn(6) ? 1 + random.integer(rows.length) : -1;
   const rowLines = rows.map((row, at) => {
-    if (at === repeatsAt) lines.push(...header);
+    if (at === repeatsAt) lines.push(...title(sensor), ...header);
     if (oneIn(15)) lines.push([]);
-    return lines.push(row);
+    return lines.push(hasRowNames ? [String(at + 1), ...row] : row);
   });
-  const field = (cell: string) => (isQuoted || cell.includes(separator) ? `"${cell}"` : cell);
+  const field = (cell: string) =>
+    isQuoted || hasRowNames || cell.includes(separator) ? `"${cell}"` : cell;
   const end = pick(random, ['\n', '\r\n']);
-  return { text: lines.map((cells) => cells.map(field).join(separator) + end).join(''), rowLines };
+  const text = lines.map((cells) => cells.map(field).join(separator) + end).join('');
+  const isMixed = hasBlocks && sensor === 'oven' && repeatsAt >= 0 && repeatsAt < rows.length;
+  return { text, rowLines, isMixed };
 }
 
 /** Resolves with undefined if the import asks about a column. */
@@ -121,7 +135,9 @@ async function imported(text: string, key: string | undefined, lineHints: Source
     for (const { source } of batch.faults) rejected.add(source.line);
     const records = await Promise.all(batch.columns.map(({ bytes }) => recordsOf(bytes)));
     for (const { Time, Dimensions, MeasureValues = [] } of records.flat()) {
-      const values = [...Dimensions, ...MeasureValues].filter(({ Name }) => Name[0] !== '_');
+      const values = [...Dimensions, ...MeasureValues].filter(
+        ({ Name }) => !/^_|^column_1$/.test(Name),
+      );
       const row = Object.fromEntries(values.map(({ Name, Value }) => [Name, Value]));
       // The server rejects a row that lacks its key.
       if (key !== undefined && !(key in row)) rejected.add(0);
@@ -154,6 +170,7 @@ async function outcomeOf(
   } catch (error) {
     if ((error as Error).name === 'FileError') return 'asked';
     if (!(error instanceof AmbiguousLines)) throw error;
+    if (error.readings.length === 0) return 'asked';
     for (const reading of error.readings) {
       const outcome = await outcomeOf(table, file, { ...hints, ...reading.hints });
       if (!outcome.startsWith('wrong')) return 'asked';
@@ -162,6 +179,7 @@ async function outcomeOf(
   }
   if (found === undefined) return 'asked';
   const { stored, rejected } = found;
+  if (file.isMixed && hints.rowLines === undefined && rejected.size === 0) return 'wrong: mixed';
   const expected = table.rows
     .filter((_, at) => !rejected.has(file.rowLines[at]!))
     .map((row) =>
@@ -175,7 +193,7 @@ async function outcomeOf(
 test('a saved table is imported as it is, or refused', { timeout: 600_000 }, async () => {
   const count = scaled(2000);
   const wrong: string[] = [];
-  let equal = 0;
+  let [equal, asked] = [0, 0];
   for (let seed = testSeed * count; seed < (testSeed + 1) * count; seed++) {
     const random = seededRandom(seed);
     const table = drawTable(random);
@@ -184,10 +202,12 @@ test('a saved table is imported as it is, or refused', { timeout: 600_000 }, asy
     const names = table.key !== undefined && random.integer(2) === 0 ? [table.key] : [];
     const outcome = await outcomeOf(table, file, { names });
     if (outcome === 'equal') equal++;
+    if (outcome === 'asked') asked++;
     if (outcome.startsWith('wrong'))
       wrong.push(`seed ${seed}\n${file.text.slice(0, 500)}${outcome}`);
   }
   expect(wrong.slice(0, 12).join('\n\n'), `${wrong.length} tables`).toBe('');
+  console.log(`${count} saved tables: ${equal} equal, ${asked} stopped`);
   // An import that refused everything would pass otherwise.
   expect(equal).toBeGreaterThan(count / 2);
 });

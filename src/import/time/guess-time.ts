@@ -138,7 +138,7 @@ function best(
   columns: readonly SourceColumn[],
   { order, hints }: TimeContext,
 ): Candidate | Question {
-  const candidates = columns.flatMap((column): readonly Candidate[] => {
+  const all = columns.flatMap((column): readonly Candidate[] => {
     const format = guessTimeFormat(column.profile, order);
     const rank = rankOf(column.name);
     const isText = column.profile.times > 0;
@@ -150,6 +150,9 @@ function best(
     const score = 2 * (NAMES.length - rank) + (isText ? 1 : 0) - (isUnclear ? 0.5 : 0);
     return [{ column, format, score }];
   });
+  const exact = all.filter(({ column }) => !hasOnlyMonths(column.profile));
+  // Months are the time only if the rows have no more exact one.
+  const candidates = exact.length > 0 || findDateParts(columns) ? exact : all;
   const most = Math.max(...candidates.map(({ score }) => score));
   const top = candidates.filter(({ score }) => score === most);
   const [first, second] = top;
@@ -170,6 +173,10 @@ function best(
     `Columns ${both} both have times.`,
     candidates.map(({ column }) => column),
   );
+}
+
+function hasOnlyMonths({ months, times }: ColumnProfile): boolean {
+  return months > 0 && months === times;
 }
 
 function rankOf(name: string): number {

@@ -4,6 +4,7 @@
  *   2026-12-18T08:00:00.5Z   2026-12-18 08:00   20261218T080000   2026/12/18 08:00:00 +0100
  *   18.12.2026 08:00         12/18/2026 8:00 AM       Fri, 18 Dec 2026 08:00:00 GMT
  *   Fri Dec 18 08:00:00 UTC 2026      18-DEC-26 08.00.00.5 AM
+ *   2026-12   2026M12   12/2026   Dec 2026           a month, which stands for its first day
  *
  * For numeric dates with slashes or dashes, the order of day and month is a parameter; with dots,
  * the day comes first. Times without a zone are interpreted in the given zone.
@@ -47,6 +48,9 @@ const DAY_FIRST_NAME =
   /^(?:\p{L}+\.?,?\s+)?(\d{1,2})\.?[-/\s]+(\p{L}{3,})\.?[-/,\s]+(\d{4}|\d{2})(?!\d)/u;
 const MONTH_FIRST_NAME =
   /^(?:\p{L}+\.?,?\s+)?(\p{L}{3,})\.?\s+(\d{1,2})(?:st|nd|rd|th)?,?\s+(\d{4})(?!\d)/u;
+/** Months. The range of their years keeps part numbers such as `4711-02` from being dates. */
+const YEAR_AND_MONTH = /^(1[7-9]\d\d|2[01]\d\d)[-/M ](\d\d|\p{L}{3,})$/u;
+const MONTH_AND_YEAR = /^(\d\d(?=[-/])|\p{L}{3,})(?:[-/]|\.? )(1[7-9]\d\d|2[01]\d\d)$/u;
 /** The format of the `date` command and of C, with the year last. */
 const YEAR_LAST =
   /^\p{L}+\.?,?\s+(\p{L}{3,}\.?\s+\d{1,2})\s+(\d{1,2}:\d{2}:\d{2})\s+(?:(\S+)\s+)?(\d{4})$/u;
@@ -62,6 +66,10 @@ const MONTHS: ReadonlyMap<string, number> = new Map([
   ),
 ]);
 
+/** A month without a day needs its exact name, because `Market 2024` is no date. */
+const MONTH_NAME =
+  /^(?:jan(?:uary?)?|feb(?:ruary?)?|mar(?:ch)?|märz?|mrz|apr(?:il)?|ma[iy]|jun[ei]?|jul[iy]?|aug(?:ust)?|sep(?:t|tember)?|o[ck]t(?:ober)?|nov(?:ember)?|de[cz](?:ember)?)$/i;
+
 function numbered(name: string, at: number): readonly [string, number] {
   return [name, at + 1];
 }
@@ -75,6 +83,8 @@ export interface WallClockTime {
   readonly offset?: number | undefined;
   /** Whether it is a date without a time of day. */
   readonly isDay?: boolean;
+  /** Whether that date is the first day of a month that was written without a day. */
+  readonly isMonth?: boolean;
   /** The time zone, if the row states one in another column. */
   readonly zone?: TimeZone;
 }
@@ -151,7 +161,8 @@ export function readWallClockTime(
   const date = readDate(text, order);
   if (typeof date === 'string') {
     const [, day, time, suffix = '', last] = YEAR_LAST.exec(text) ?? [];
-    return day ? readWallClockTime(`${day}, ${last} ${time} ${suffix}`, order) : { fault: date };
+    if (day) return readWallClockTime(`${day}, ${last} ${time} ${suffix}`, order);
+    return readMonth(text) ?? { fault: date };
   }
   const { year, month, day, length } = date;
   if (!isDay(date)) return { fault: 'is no day of the calendar' };
@@ -161,6 +172,17 @@ export function readWallClockTime(
   if (rest.trim() === '') return { seconds: midnight, fraction: '', isDay: true };
   const clock = readClock(rest);
   return 'fault' in clock ? clock : { ...clock, seconds: midnight + clock.seconds };
+}
+
+function readMonth(text: string): WallClockTime | undefined {
+  const [, year, written = ''] =
+    YEAR_AND_MONTH.exec(text) ?? swapped(MONTH_AND_YEAR.exec(text)) ?? [];
+  const month = MONTH_NAME.test(written)
+    ? MONTHS.get(written.slice(0, 3).toLowerCase())!
+    : Number(written);
+  if (!(month >= 1 && month <= 12)) return undefined;
+  const seconds = Date.UTC(Number(year), month - 1) / 1000;
+  return { seconds, fraction: '', isDay: true, isMonth: true };
 }
 
 /** Normalises `14h30`, a bare hour or a long run of digits to a form that CLOCK matches. */

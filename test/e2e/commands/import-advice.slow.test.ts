@@ -11,6 +11,7 @@ import {
   retention,
   startClockedServer,
 } from '../../support/servers/clocked-server.ts';
+import { withoutOverridden } from '../../support/servers/server-flags.ts';
 import { runCommand } from '../../support/servers/tessera.ts';
 
 let clocked: ClockedServer;
@@ -40,6 +41,8 @@ const HOUR = 'SELECT min(hour(time)) FROM $';
 const DATE = 'SELECT min(CAST(CAST(time AS date) AS varchar)) FROM $';
 const TWO_HEADERS = 'place,kw\nhall,load\na,1.5\nb,2.5\n';
 const TWO_TABLES = `time,a\n${T1},1\n${T2},2\nStart,volts\n${T3},230\n`;
+const LONGER_TABLE = `time,a\n${T1},1\n${T2},2\n\ntime,volts\n${T1},230\n${T2},230\n${T3},230\n`;
+const BLOCKS = `Sensor,a\ntime,v\n${T1},1\n${T2},2\nSensor,b\ntime,v\n${T3},4\n`;
 const WORDS = `time,v\n${T1},1\n${T2},ERR\n${T3},ERR\n${[4, 5, 6, 7].map((day) => `2025-07-2${day},1\n`).join('')}`;
 const LEVELS = `time,level,v\n${T1},1,4.5\n${T1},2,2.5\n`;
 const LIST = 'device,installed,kw\na,2020-01-01,1.5\nb,,2.5\n';
@@ -59,7 +62,15 @@ const ADVICE: Readonly<Record<string, Advice>> = {
   'a different table': { files: `time,a\n${T1},1\n${T2},2\n\nat,b,c\n${T1},5,6\n`, advice: /different table \(override with (--header-line 5)\)/, again: 'new table', query: 'SELECT sum(c) FROM $', rows: '6' },
   'the table above a line': { files: TWO_TABLES, advice: /or (--row-lines 2-3) for the table above/, query: 'SELECT sum(a) FROM $', rows: '3' },
   'the table below a line': { files: TWO_TABLES, advice: /or (--header-line 4) for the table below/, query: 'SELECT sum(volts) FROM $', rows: '230' },
-  'a row between others that looks like a header': { files: 'id,kw\na,1\nb,2\n\nc,off\nd,4\ne,5\n', flags: '--key id --missing off', advice: /Use (--row-lines 2) if it is a row/, query: COUNT, rows: '5' },
+  'a row between others that looks like a header': { files: 'id,kw\na,1\nb,2\n\nc,off\nd,4\ne,5\n', flags: '--key id --measures kw:varchar', advice: /Use (--row-lines 2) if it is a row/, query: COUNT, rows: '5' },
+  'the longer of two tables': { files: LONGER_TABLE, advice: /Use (--header-line 5) for the longer/, query: 'SELECT sum(volts) FROM $', rows: '690' },
+  'the first of two tables': { files: LONGER_TABLE, advice: /or (--header-line 1) for the first/, query: 'SELECT sum(a) FROM $', rows: '3' },
+  'last values without a name': { files: `time,a\n${T1},1,2\n${T2},3,4\n`, advice: /Use (--header-line 1 --columns \S+) if the last/, query: 'SELECT sum(a) FROM $', rows: '4' },
+  'first values without a name': { files: 'id,a\nx,1,7\ny,2,8\n', flags: '--key id', advice: /or (--header-line 1 --columns \S+) if the first/, query: 'SELECT sum(a) FROM $', rows: '15' },
+  'names with blanks between blanks': { files: 'date air temp\n2025-07-21 1\n2025-07-22 3\n', advice: /a name with (--header-line 1 --columns)/, value: 'date,air', query: 'SELECT sum(air) FROM $', rows: '4' },
+  'the block of one sensor': { files: BLOCKS, advice: /Use (--header-line 2 --row-lines 3-4) for the block/, value: '--dimensions sensor=a', query: 'SELECT sum(v) FROM $', rows: '3' },
+  'blocks of one series': { files: BLOCKS, advice: /or (--header-line 2 --row-lines 3) if all/, query: 'SELECT sum(v) FROM $', rows: '7' },
+  'only short rows': { files: `time,a,b\n${T1},1\n${T2},3\n`, advice: /Use (--short-rows)/, query: 'SELECT sum(a) FROM $', rows: '4' },
   'short rows': { files: `time,a,b\n${T1},1,2\n${T2},3\n${T3},5,6\n`, advice: /use (--short-rows)/, query: 'SELECT sum(a) FROM $', rows: '9' },
   'mostly short rows': { files: 'id,a,b\nx,1\ny,3\nz,5,6\n', flags: '--key id', advice: /use (--short-rows)/, query: 'SELECT sum(a), sum(b) FROM $', rows: '9,6' },
   'a guessed encoding': { files: Buffer.from(`time,site,v\n${T1},K\xf6ln,1\n`, 'latin1'), advice: /guessed; override with (--encoding)/, value: 'windows-1251', again: 'new table', query: 'SELECT site FROM $', rows: 'Kцln' },
@@ -111,23 +122,24 @@ function saved(files: Advice['files']): string {
   return directory;
 }
 
+/** The arguments of all commands that have ended with exit code 0. */
+const succeeded = new Set<string>();
+
+async function command(args: readonly string[]) {
+  const result = await runCommand([...args, '--data', clocked.server.dataDir]);
+  if (result.code === 0) for (const arg of args) succeeded.add(arg);
+  return result;
+}
+
 function run(path: string, table: string, flags: readonly string[], creates = true) {
   const own = ['--progress', `${path}.progress`, '--rejected', `${path}.rejected`];
-  const target = ['--data', clocked.server.dataDir, '--table', table];
-  return runCommand([
-    'import',
-    path,
-    ...target,
-    ...own,
-    ...(creates ? ['--create'] : []),
-    ...flags,
-  ]);
+  const target = ['--table', table, ...(creates ? ['--create'] : [])];
+  return command(['import', path, ...target, ...own, ...flags]);
 }
 
 /** Runs the `--undo` command that an import has printed. */
 async function undo(output: string): Promise<void> {
-  const command = /To undo: tessera (.*)/.exec(output)?.[1];
-  const { code } = await runCommand([...wordsOf(command), '--data', clocked.server.dataDir]);
+  const { code } = await command(wordsOf(/To undo: tessera (.*)/.exec(output)?.[1]));
   expect(code).toBe(0);
 }
 
@@ -143,10 +155,9 @@ test.each(Object.entries(ADVICE))('%s', async (_, advice) => {
   if (advice.again === 'undo') await undo(stderr);
   if (advice.again === 'new table') table = newTable();
   const added = wordsOf(`${advice.advice.exec(stderr)?.[1]} ${advice.value ?? ''}`);
-  const second = await run(path, table, [
-    ...flags.filter((each) => each !== '--dry-run'),
-    ...added,
-  ]);
+  // A flag that the advice names again takes the place of the earlier one.
+  const all = withoutOverridden([...flags.filter((each) => each !== '--dry-run'), ...added]);
+  const second = await run(path, table, all);
   expect(second.code, second.stderr).toBe(0);
   expect(await answer(advice.query, table)).toBe(advice.rows);
 });
@@ -216,7 +227,20 @@ test('the setting that lets a table take old rows', async () => {
   expect((await run(path, 'labs.recent', [])).code).toBe(0);
 });
 
-test('every flag that a message of the importer names is followed here', () => {
+test.each([
+  [/--replace-import \w+/, '7'],
+  [/--as-new/, '10'],
+])('a file that shares rows with an earlier import: %s', async (advice, sum) => {
+  const table = newTable();
+  await run(saved(`time,v\n${T1},1\n${T2},2\n`), table, ['--append-only']);
+  const path = saved(`time,v\n${T1},1\n${T2},6\n`);
+  const { stderr } = await run(path, table, []);
+  expect((await run(path, table, wordsOf(advice.exec(stderr)![0]))).code).toBe(0);
+  expect(await answer('SELECT sum(v) FROM $', table)).toBe(sum);
+});
+
+// It depends on the tests above, and so has to be the last one.
+test('every flag that a message of the importer names has been followed successfully', () => {
   const flagsIn = (text: string) => text.match(/(?<![\w(-])--(?!depth)[a-z][a-z-]+/g) ?? [];
   const sources = [
     ...readdirSync('src/import', { recursive: true }).map((name) => `src/import/${name}`),
@@ -227,9 +251,10 @@ test('every flag that a message of the importer names is followed here', () => {
   const named = sources.flatMap((path) =>
     flagsIn(readFileSync(path, 'utf8').replace(/\/\*[\s\S]*?\*\/|\/\/ .*/g, '')),
   );
-  const followed = readFileSync(import.meta.filename, 'utf8');
-  // The first is named as a reason, and the others belong to the AWS CLI.
-  const others = ['--measure-name', '--database-name', '--table-name'];
-  const missing = named.filter((flag) => !followed.includes(flag) && !others.includes(flag));
-  expect(missing).toEqual([]);
+  // The first two are named as reasons, and the others belong to the AWS CLI.
+  const others = [
+    ...['--measure-name', '--compatible-with'],
+    ...['--database-name', '--table-name', '--magnetic-store-write-properties'],
+  ];
+  expect(named.filter((flag) => !succeeded.has(flag) && !others.includes(flag))).toEqual([]);
 });

@@ -235,7 +235,7 @@ describe('a copy keeps the order of arrival', () => {
 
 describe('an import', () => {
   /** Replaces the folder's files, whose rows are `second,value`, and imports it. */
-  async function imported(table: string, contents: Record<string, string>): Promise<string> {
+  async function importOf(table: string, contents: Record<string, string>, ...flags: string[]) {
     const folder = join(files, table);
     rmSync(folder, { recursive: true, force: true });
     for (const [name, rows] of Object.entries(contents)) {
@@ -243,13 +243,19 @@ describe('an import', () => {
       mkdirSync(dirname(join(folder, name)), { recursive: true });
       writeFileSync(join(folder, name), `host,time,v\n${lines.join('\n')}\n`);
     }
-    const { code, stderr } = await runCommand([
+    return await runCommand([
       ...['import', folder, '--table', `db.${table}`, '--create', '--append-only'],
       ...['--progress', `${folder}.json`, '--rejected', `${folder}.csv`],
-      ...['--data', clocked.server.dataDir],
+      ...['--data', clocked.server.dataDir, ...flags],
     ]);
+  }
+
+  const valuesOf = (table: string) => run(`SELECT v FROM db.${table} ORDER BY time`);
+
+  async function imported(...args: Parameters<typeof importOf>): Promise<string> {
+    const { code, stderr } = await importOf(...args);
     expect(code, stderr).toBe(0);
-    return await run(`SELECT v FROM db.${table} ORDER BY time`);
+    return await valuesOf(args[0]);
   }
 
   test('knows a file that was renamed and has grown, beside a new one with its name', async () => {
@@ -263,18 +269,51 @@ describe('an import', () => {
   test('tells files of one name apart, alone or together', async () => {
     const [first, second] = [{ 'a/part.csv': '0,1 0,2 1,0' }, { 'b/part.csv': '0,3 0,4 1,0' }];
     await imported('parts', second);
-    expect(await imported('parts', first)).toBe('3 4 1 2 0 0');
+    expect(await imported('parts', first, '--as-new')).toBe('3 4 1 2 0 0');
     expect(await imported('parts', { ...first, ...second })).toBe('3 4 1 2 0 0');
   });
 
-  test('keeps the rows of files that only begin alike', async () => {
+  test('asks about a file that only begins alike, and then keeps all its rows', async () => {
     await imported('alike', { 'a.csv': '0,1 1,2 2,0' });
-    expect(await imported('alike', { 'b.csv': '0,1 1,3 2,0' })).toBe('1 1 2 3 0 0');
+    const other = { 'b.csv': '0,1 1,3 2,0' };
+    expect(await importOf('alike', other)).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining('--as-new'),
+    });
+    expect(await valuesOf('alike')).toBe('1 2 0');
+    expect(await imported('alike', other, '--as-new')).toBe('1 1 2 3 0 0');
+    expect(await imported('alike', other)).toBe('1 1 2 3 0 0');
   });
 
-  test('adds only the corrected row of a file', async () => {
-    await imported('corrected', { 'a.csv': '0,1 1,2 2,3' });
-    expect(await imported('corrected', { 'a.csv': '0,9 1,2 2,3' })).toMatch(/^(1 9|9 1) 2 3$/);
+  test('replaces a corrected file, and its undo brings the earlier rows back', async () => {
+    const [first, corrected] = [{ 'a.csv': '0,1 1,2 2,3' }, { 'a.csv': '0,9 1,2 2,3' }];
+    await imported('corrected', first);
+    const refused = await importOf('corrected', corrected);
+    const flags = /--replace-import \w+/.exec(refused.stderr)![0].split(' ');
+    const { stderr } = await importOf('corrected', corrected, ...flags);
+    expect(await valuesOf('corrected')).toBe('9 2 3');
+    expect(await imported('corrected', corrected, ...flags)).toBe('9 2 3');
+    const undo = /To undo: tessera (.*)/.exec(stderr)![1]!.split(' ');
+    expect(await runCommand([...undo, '--data', clocked.server.dataDir])).toMatchObject({
+      code: 0,
+    });
+    expect(await valuesOf('corrected')).toBe('1 2 3');
+    expect(await imported('corrected', first)).toBe('1 2 3');
+  });
+
+  test('stores a file again after its import was undone', async () => {
+    const { stderr } = await importOf('again', { 'a.csv': '0,1 1,2' });
+    const undo = /To undo: tessera (.*)/.exec(stderr)![1]!.split(' ');
+    await runCommand([...undo, '--data', clocked.server.dataDir]);
+    expect(await imported('again', { 'a.csv': '0,1 1,2' })).toBe('1 2');
+  });
+
+  test('compares more files at once than one query can name', async () => {
+    const many = (from: number) =>
+      Object.fromEntries(upTo(600).map((at) => [`${from + at}.csv`, `0,${from + at}`]));
+    await imported('many', many(0));
+    await imported('many', { ...many(0), ...many(600) });
+    expect(await run('SELECT count(*), count(DISTINCT v) FROM db.many')).toBe('1200,1200');
   });
 
   test('finds its rows after others with their key have been erased', async () => {

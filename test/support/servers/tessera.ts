@@ -2,6 +2,7 @@
  * A real server for tests: the built program as a child process on a free port, with its own data
  * directory and real SDK clients.
  */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { Agent } from 'node:https';
@@ -12,6 +13,7 @@ import { TimestreamQueryClient } from '@aws-sdk/client-timestream-query';
 import { TimestreamWriteClient } from '@aws-sdk/client-timestream-write';
 import { scrub } from '../../harness/environment.ts';
 import { bannerKey } from './banner-key.ts';
+import { withoutOverridden } from './server-flags.ts';
 
 export const PROGRAM = join(process.cwd(), 'bin', 'tessera.cjs');
 const START_MS_MAX = 100_000;
@@ -86,7 +88,8 @@ export async function runCommand(
 export async function startTessera(options: StartOptions = {}): Promise<Tessera> {
   const dataDir = options.dataDir ?? (await makeDataDir());
   const { command = ['serve'], program = PROGRAM } = options;
-  const args = [...command, '--port', '0', '--data', dataDir, ...(options.args ?? [])];
+  const flags = ['--port', '0', '--data', dataDir, ...(options.args ?? [])];
+  const args = withoutOverridden([...command, ...flags]);
   // Global setups and benchmarks call this too, and their own environment is not scrubbed.
   const inherited = { ...process.env };
   scrub(inherited);

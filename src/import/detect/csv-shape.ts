@@ -1,0 +1,144 @@
+/**
+ * Finds the table among the first lines of a file: the longest run of lines with one shape, and
+ * what its columns hold. Titles, legends and notes make shorter runs.
+ */
+import {
+  type CellKind,
+  isTimeName,
+  isValue,
+  isWidths,
+  kindOf,
+  nameCount,
+  type SampleRow,
+} from './csv-cells.ts';
+
+/** Consecutive lines that have the same number of cells. */
+export interface Run {
+  readonly rows: readonly SampleRow[];
+  readonly width: number;
+  /** Whether a column has dates or times of day in most of the lines, and in at least two. */
+  readonly isTimed: boolean;
+}
+
+/** The number of rows and columns sampled to infer the column types. */
+const ROWS_TYPICAL = 40;
+const COLUMNS_TYPICAL = 64;
+const DATE_AND_CLOCK = [/^\d+[-/.]\w+[-/.]\d/, /^\d+:\d\d/];
+
+/** Of equally long runs, it returns the last. Lines of one cell count only if few are wider. */
+export function longestRun(rows: readonly SampleRow[]): Run {
+  const groups: SampleRow[][] = [];
+  for (const row of rows) {
+    if (groups.at(-1)?.[0]?.cells.length !== row.cells.length) groups.push([]);
+    groups.at(-1)!.push(row);
+  }
+  const widths = rows.map(({ cells }) => cells.length).filter((width) => width > 1);
+  const widthMin = new Set(widths).size < widths.length ? 2 : 1;
+  let best: Run = { rows: [], width: 0, isTimed: false };
+  for (const run of groups.map(runOf).filter(({ width }) => width >= widthMin)) {
+    const isLonger = run.rows.length >= best.rows.length && !isNoteBelow(run, best);
+    if (isLonger || isPreambleOf(best, run) || isHeadOf(best, run)) best = run;
+  }
+  return best;
+}
+
+/** Whether a run only describes a later one, however long it is, because only that has times. */
+export function isPreambleOf(above: Run, below: Run): boolean {
+  return isAbove(above, below) && !above.isTimed && below.isTimed;
+}
+
+/** In a short file, a header and its titles can outnumber the rows of another width below them. */
+function isHeadOf(above: Run, below: Run): boolean {
+  const isData = ({ cells }: SampleRow) => cells.some((cell) => DATE_AND_CLOCK[0]!.test(cell));
+  const { cells } = above.rows.at(-1)!;
+  const isHeader = cells.some(isTimeName) && !cells.some(isValue);
+  return isHeader && (below.isTimed || (!above.isTimed && isData(below.rows[0]!)));
+}
+
+function isNoteBelow(below: Run, above: Run): boolean {
+  return above.isTimed && !below.rows.some(({ cells }) => cells.some(isValue));
+}
+
+export function isAbove(above: Run, below: Run): boolean {
+  return (above.rows.at(-1)?.line ?? 0) < (below.rows[0]?.line ?? 0);
+}
+
+function runOf(rows: readonly SampleRow[]): Run {
+  const last = rows.slice(-ROWS_TYPICAL);
+  const { cells } = last.at(-1)!;
+  const hasTimesAt = (at: number) =>
+    DATE_AND_CLOCK.some(
+      (form) =>
+        last.filter((row) => form.test(row.cells[at]!)).length >= Math.max(2, last.length / 2),
+    );
+  const isTimed = cells.slice(0, COLUMNS_TYPICAL).some((_, at) => hasTimesAt(at));
+  return { rows, width: cells.length, isTimed };
+}
+
+/** Infers the column types from the last lines that have the width of the table. */
+export function typicalKinds(all: readonly SampleRow[], width: number): readonly CellKind[] {
+  const rows = distinct(all.filter((row) => row.cells.length === width && !isWidths(row)));
+  const last = rows.slice(Math.floor(rows.length / 2)).slice(-ROWS_TYPICAL);
+  return Array.from({ length: last.length > 0 ? Math.min(width, COLUMNS_TYPICAL) : 0 }, (_, at) => {
+    const kinds = last.map(({ cells }) => kindOf(cells[at]!)).filter((kind) => kind !== 'empty');
+    const most = (['time', 'number', 'text'] as const).find(
+      (kind) => kinds.filter((each) => each === kind).length >= kinds.length / 2,
+    );
+    return kinds.length === 0 ? 'empty' : (most ?? 'text');
+  });
+}
+
+/** Leaves out the repetitions of a line without values, such as the header. */
+export function distinct(rows: readonly SampleRow[]): readonly SampleRow[] {
+  const seen = new Set<string>();
+  return rows.filter(
+    ({ cells }) => cells.some(isValue) || seen.size < seen.add(cells.join('\n')).size,
+  );
+}
+
+/**
+ * Drops the rows from the second table onwards, so that the first table decides the layout. A small
+ * table of metadata above the header does not count, because it has no column of timestamps.
+ */
+export function firstTable(rows: readonly SampleRow[]): readonly SampleRow[] {
+  const hasValues = rows.map(({ cells }) => cells.some(isValue));
+  const isNames = (at: number) => !hasValues[at] && nameCount(rows[at]!.cells) > 1;
+  for (let start = hasValues.indexOf(true); start >= 0; ) {
+    const next = rows.findIndex(
+      ({ line, cells }, at) =>
+        at > start && isNames(at) && (cells.some(isTimeName) || line > rows[at - 1]!.line + 1),
+    );
+    if (next < 0) break;
+    const table = rows.slice(0, hasValues.lastIndexOf(true, next) + 1);
+    if (isTimeSeries(table, rows[next]!)) return table;
+    start = hasValues.indexOf(true, next);
+  }
+  return rows;
+}
+
+/** Drops a later table with another width, which begins with names below an empty line. */
+export function untilOtherWidth(rows: readonly SampleRow[]): readonly SampleRow[] {
+  const end = rows.findIndex(({ line, cells }, at) => {
+    const above = rows[at - 1];
+    if (above === undefined || line === above.line + 1 || !above.cells.some(isValue)) return false;
+    return cells.length !== above.cells.length && cells.length > 1 && !cells.some(isValue);
+  });
+  return end < 0 ? rows : rows.slice(0, end);
+}
+
+/** Whether the rows have a header with a time column, and either data or the same names below. */
+function isTimeSeries(rows: readonly SampleRow[], next: SampleRow): boolean {
+  const data = rows.filter(({ cells }) => cells.some(isValue)).slice(-ROWS_TYPICAL);
+  return rows.some(({ line, cells: names }) => {
+    const timeAt = names.findIndex(isTimeName);
+    if (timeAt < 0 || names.some(isValue)) return false;
+    const isData = ({ cells }: SampleRow) =>
+      cells.length === names.length &&
+      /\d\d/.test(cells[timeAt]!) &&
+      cells.some((cell, at) => at !== timeAt && isValue(cell) && kindOf(cell) === 'number');
+    const isRepeated = names.filter((name) => name !== '' && next.cells.includes(name)).length > 1;
+    const below = data.filter((row) => row.line > line);
+    const count = below.filter(isData).length;
+    return count >= Math.max(isRepeated ? 1 : 2, below.length / 2);
+  });
+}
