@@ -8,7 +8,8 @@
  * and a dropped column. The fixture also has tags, a disabled scheduled query, two batch loads, an
  * UNLOAD, objects with series indexes, a user, a database of another account, a plain view, a
  * downsampled view, and a materialized view with stored and stale bins. One mutation has been staged
- * and committed, and a crash has interrupted the staging of another.
+ * and committed, and a crash has interrupted the staging of another. An append-only table has the
+ * records of its imports: of a file that has grown, and of one that has replaced another.
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
@@ -37,6 +38,7 @@ const COMMANDS = [
   'give',
 ];
 const DATABASE = 'released';
+const SALES = { DatabaseName: DATABASE, TableName: 'sales' };
 const LATE = { MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true } };
 const ALTERATIONS = [
   `COMMENT ON TABLE ${DATABASE}.recent IS 'What came last'`,
@@ -70,6 +72,7 @@ const STAGED_CHANGES = {
 const QUERIES = [
   `SELECT count(*), sum(n), min(n) FROM ${DATABASE}.wide`,
   `SELECT node, count(*) FROM ${DATABASE}."up$markers" GROUP BY 1`,
+  `SELECT * FROM ${DATABASE}.sales ORDER BY time`,
   'SHOW DATABASES',
   `SHOW TABLES FROM ${DATABASE}`,
   `DESCRIBE ${DATABASE}.hosts`,
@@ -178,6 +181,8 @@ async function fill(url) {
     await writeHosts(url, nowMs - day * 86_400_000, 'fleet', 100);
   }
   await writeWide(url, nowMs);
+  importSales(url, 'till.csv', [1, 2, 2]);
+  importSales(url, 'other.csv', [7, 8]);
   await loadFile(url, nowMs - 3_600_000, 1);
   // What this one replaces is kept, so that it can be taken back.
   await loadFile(url, nowMs - 3_600_000, 2);
@@ -196,11 +201,26 @@ async function fill(url) {
 }
 
 async function fillLogs(url) {
+  importSales(url, 'till.csv', [1, 2, 2, 3]);
+  const { Imports } = await call(url, 'ListImports', SALES);
+  const replaced = Imports.find((record) => record.name === 'other.csv').file;
+  importSales(url, 'other.csv', [7, 9], '--replace-import', replaced);
   for (const QueryString of LAST_CHANGES) await call(url, 'Query', { QueryString });
   await writeHosts(url, Date.now() - 1000, 'recent');
   for (const change of ALTERATIONS) await call(url, 'Query', { QueryString: change });
   // A client that does not know the new names.
   await writeHosts(url, Date.now() - 500, 'recent');
+}
+
+function importSales(url, file, amounts, ...flags) {
+  const cwd = mkdtempSync(join(tmpdir(), 'tessera-released-'));
+  const rows = amounts.map((amount) => `2026-12-18T08:00:0${amount}Z,north,${amount}\n`);
+  writeFileSync(join(cwd, file), `time,site,amount\n${rows.join('')}`);
+  const table = ['--table', `${DATABASE}.sales`, '--create', '--append-only'];
+  const args = [program, 'import', file, ...table, '--endpoint', url, ...flags];
+  const { status, stderr } = spawnSync(process.execPath, args, { cwd });
+  rmSync(cwd, { recursive: true });
+  if (status !== 0) throw new Error(`the import of ${file} has failed: ${stderr}`);
 }
 
 async function writeHosts(url, endMs, TableName = 'hosts', hosts = 5) {
@@ -299,6 +319,7 @@ async function ask(url) {
     ['ListTables', { DatabaseName: DATABASE }],
     ['DescribeScheduledQuery', { ScheduledQueryArn: ScheduledQueries[0].Arn }],
     ['DescribeBatchLoadTask', { TaskId }],
+    ['ListImports', SALES],
   ];
   const calls = [];
   for (const [operation, body] of bodies) {

@@ -16,17 +16,18 @@ import {
 export interface Run {
   readonly rows: readonly SampleRow[];
   readonly width: number;
-  /** Whether a column has dates or times of day in most of the lines, and in at least two. */
+  /** Whether a column has dates or times of day in most of the lines that have values. */
   readonly isTimed: boolean;
 }
 
 /** The number of rows and columns sampled to infer the column types. */
 const ROWS_TYPICAL = 40;
 const COLUMNS_TYPICAL = 64;
-const DATE_AND_CLOCK = [/^\d+[-/.]\w+[-/.]\d/, /^\d+:\d\d/];
+const DATE = /^\d+[-/.]\w+[-/.]\d/;
+const CLOCK = /^\d+:\d\d/;
 
 /** Of equally long runs, it returns the last. Lines of one cell count only if few are wider. */
-export function longestRun(rows: readonly SampleRow[]): Run {
+export function longestRun(rows: readonly SampleRow[], header?: SampleRow): Run {
   const groups: SampleRow[][] = [];
   for (const row of rows) {
     if (groups.at(-1)?.[0]?.cells.length !== row.cells.length) groups.push([]);
@@ -35,9 +36,10 @@ export function longestRun(rows: readonly SampleRow[]): Run {
   const widths = rows.map(({ cells }) => cells.length).filter((width) => width > 1);
   const widthMin = new Set(widths).size < widths.length ? 2 : 1;
   let best: Run = { rows: [], width: 0, isTimed: false };
-  for (const run of groups.map(runOf).filter(({ width }) => width >= widthMin)) {
+  const runs = groups.map((group, at) => runOf(group, groups[at - 1]?.at(-1) ?? header));
+  for (const run of runs.filter(({ width }) => width >= widthMin)) {
     const isLonger = run.rows.length >= best.rows.length && !isNoteBelow(run, best);
-    if (isLonger || isPreambleOf(best, run) || isHeadOf(best, run)) best = run;
+    if (isLonger || isPreambleOf(best, run)) best = run;
   }
   return best;
 }
@@ -45,14 +47,6 @@ export function longestRun(rows: readonly SampleRow[]): Run {
 /** Whether a run only describes a later one, however long it is, because only that has times. */
 export function isPreambleOf(above: Run, below: Run): boolean {
   return isAbove(above, below) && !above.isTimed && below.isTimed;
-}
-
-/** In a short file, a header and its titles can outnumber the rows of another width below them. */
-function isHeadOf(above: Run, below: Run): boolean {
-  const isData = ({ cells }: SampleRow) => cells.some((cell) => DATE_AND_CLOCK[0]!.test(cell));
-  const { cells } = above.rows.at(-1)!;
-  const isHeader = cells.some(isTimeName) && !cells.some(isValue);
-  return isHeader && (below.isTimed || (!above.isTimed && isData(below.rows[0]!)));
 }
 
 function isNoteBelow(below: Run, above: Run): boolean {
@@ -63,16 +57,20 @@ export function isAbove(above: Run, below: Run): boolean {
   return (above.rows.at(-1)?.line ?? 0) < (below.rows[0]?.line ?? 0);
 }
 
-function runOf(rows: readonly SampleRow[]): Run {
-  const last = rows.slice(-ROWS_TYPICAL);
-  const { cells } = last.at(-1)!;
+/** `above` is the line before the run, which may be its header although its width differs. */
+function runOf(rows: readonly SampleRow[], above: SampleRow | undefined): Run {
+  const width = rows[0]!.cells.length;
+  const data = rows.filter(({ cells }) => cells.some(isValue)).slice(-ROWS_TYPICAL);
+  const header = [above, ...rows].findLast((row) => row && row.line < (data[0]?.line ?? 0));
+  const isNamed = header?.cells.some(isTimeName) === true && !header.cells.some(isValue);
   const hasTimesAt = (at: number) =>
-    DATE_AND_CLOCK.some(
-      (form) =>
-        last.filter((row) => form.test(row.cells[at]!)).length >= Math.max(2, last.length / 2),
-    );
-  const isTimed = cells.slice(0, COLUMNS_TYPICAL).some((_, at) => hasTimesAt(at));
-  return { rows, width: cells.length, isTimed };
+    [DATE, CLOCK].some((form) => {
+      const times = data.filter(({ cells }) => form.test(cells[at]!)).length;
+      return times > data.length / 2 && (isNamed || times > 1);
+    });
+  // Lines of two cells, such as `Exported,2026-12-18`, are settings unless they begin with a time.
+  const columns = width === 2 && !isNamed ? 1 : Math.min(width, COLUMNS_TYPICAL);
+  return { rows, width, isTimed: Array.from({ length: columns }, (_, at) => at).some(hasTimesAt) };
 }
 
 /** Infers the column types from the last lines that have the width of the table. */

@@ -58,7 +58,7 @@ function tableOf(lines: readonly SampleRow[], hints: CsvHints) {
   const rows = own.map((row) => ({ ...row, cells: withoutMarkers(row.cells, missing) }));
   const bodyBelow = (above: number): Body => {
     const below = rows.filter(({ line }) => line > above);
-    const { width } = longestRun(below.length > 0 ? below : rows);
+    const { width } = longestRun(below.length > 0 ? below : rows, rows.at(-below.length - 1));
     return { rows, width, kinds: typicalKinds(rows, width) };
   };
   const line =

@@ -21,6 +21,7 @@ import {
   plainNames,
   type SampleRow,
   timeNameAt,
+  typedCells,
 } from './csv-cells.ts';
 
 /** The cells that every header of a file lacks at its start, or has there in excess. */
@@ -106,9 +107,11 @@ export function hasWidthOf(header: SampleRow, body: Body): boolean {
   const { line, cells: names } = header;
   if (names.length === body.width) return true;
   const below = body.rows.filter((row) => row.line > line && row.cells.length >= lastFilled(names));
-  const fitting = below.filter(({ cells }) => lastFilled(cells) <= names.length).length;
-  if (names.length > body.width) return fitting > 0 || !body.rows.some((row) => row.line > line);
-  return fitting >= 0.9 * below.length && hasRowNames(header, body) === false;
+  const fitting = below.filter(({ cells }) => lastFilled(cells) <= names.length);
+  if (names.length < body.width)
+    return fitting.length >= 0.9 * below.length && hasRowNames(header, body) === false;
+  const isRow = (row: SampleRow) => typedCells(row, body.kinds).words.length === 0;
+  return fitting.some(isRow) || !body.rows.some((row) => row.line > line);
 }
 
 /** Whether the header has a name for the time, but above a column without timestamps. */

@@ -51,6 +51,7 @@ const TOTAL =
 const FOOTER = /^(?:\(?\d+ rows?(?: in set)?\b.*|(?:end|ende|eof|fin)\b[\w ]*[.]?|[*=_-]{3,}.*)$/i;
 /** Part of a timestamp that does not start with a digit, such as `Dec 18, 2026`. */
 const DATE_DIGITS = /\d\d\D{1,3}\d\d|\d{4}/;
+const TIME_DIGITS = /\d[-/:]\d/;
 const HELD_ROWS_MAX = 64;
 const TITLE_CHARS_MAX = 60;
 
@@ -181,7 +182,15 @@ export class CsvSections {
   }
 
   #isRow(cells: Cells): boolean {
-    return !this.#isTitle(cells) && (this.#hasValues(cells) || this.#isReadable(cells));
+    if (this.#isTitle(cells)) return false;
+    if (!this.#hasValues(cells)) return this.#isReadable(cells);
+    // A line with a word in place of a number, and no time at all, may be a title with a value.
+    const hasWord = this.#kinds.some(
+      (kind, at) => kind === 'number' && /^\p{L}/u.test(cells[at] ?? ''),
+    );
+    if (!hasWord || !this.#needsTime || cells.some((cell) => TIME_DIGITS.test(cell ?? '')))
+      return true;
+    return kindOf(cells[this.#timeAt!] ?? '') !== 'text';
   }
 
   /** Whether the line is no row, and resembles one above the first row. */

@@ -9,7 +9,7 @@
  */
 import { execFile } from 'node:child_process';
 import { readdirSync } from 'node:fs';
-import { readFile, rm } from 'node:fs/promises';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Command } from 'commander';
@@ -107,6 +107,20 @@ describe.each(versions)('version %s', (version) => {
     test('names a table that holds a key twice', async () => {
       const { stdout } = await runCommand(['doctor', '--data', server.dataDir]);
       expect(stdout).toContain('A primary key can occur twice in k7.readings');
+    });
+
+  if (version === 'import-records')
+    test('skips the rows of a file that it has imported, although they are gone', async () => {
+      const file = join(server.dataDir, 'renamed.csv');
+      const rows = [1, 2, 2, 3, 4].map(
+        (amount) => `2026-12-18T08:00:0${amount}Z,north,${amount}\n`,
+      );
+      await writeFile(file, `time,site,amount\n${rows.join('')}`);
+      await call('Query', { QueryString: 'DELETE FROM released.sales WHERE amount < 3' });
+      const own = ['--progress', `${file}.json`, '--rejected', `${file}.rejected`];
+      const target = ['--table', 'released.sales', '--data', server.dataDir];
+      const { stderr } = await runCommand(['import', file, ...target, ...own]);
+      expect(stderr).toContain('1 row in released.sales, 4 imported before');
     });
 
   test('has every command and flag of that version', async () => {
