@@ -32,6 +32,9 @@ export interface Recognized {
 const BEGIN: ImportPosition = { file: 0, rows: 0 };
 /** A load balancer may send each request to another member, which ends every stream at once. */
 const FRUITLESS_STREAMS_MAX = 3;
+const LOST_REPLACEMENT =
+  'The server no longer knows this import, which replaces all rows or none. ' +
+  'Its requests must all reach one server or a gateway, which a load balancer may prevent.';
 
 /** `recognized` is present if the table appends rows. Their files are then recorded there. */
 export async function sendImport(
@@ -71,7 +74,9 @@ async function sendReplacing(
     await stream.open();
     await stream.send(importBatches(store, source));
   } catch (error) {
-    throw error instanceof StreamEnded ? error.cause : error;
+    if (!(error instanceof StreamEnded)) throw error;
+    if (/^The stream is not open/.test(error.message)) error.cause.message = LOST_REPLACEMENT;
+    throw error.cause;
   }
 }
 

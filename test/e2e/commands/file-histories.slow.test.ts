@@ -234,11 +234,8 @@ class History {
   async #noteIds(): Promise<void> {
     const target = { DatabaseName: 'labs', TableName: this.#table };
     const body = Buffer.from(JSON.stringify(target));
-    const { Imports } = await callOperation<{ Imports: ImportRecord[] }>(
-      clocked.server.write,
-      'ListImports',
-      body,
-    );
+    const listed = await callOperation(clocked.server.write, 'ListImports', body);
+    const { Imports } = listed as { Imports: ImportRecord[] };
     for (const { name, file } of Imports.filter(
       (record) => !this.#noted.has(JSON.stringify([record.file, record.hash])),
     )) {

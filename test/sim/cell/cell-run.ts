@@ -17,6 +17,7 @@ import { CellFaults, JUMP_MINUTES_MAX } from './cell-faults.ts';
 import { ConcurrentTables } from './concurrent-tables.ts';
 import { DroppedTable } from './dropped-table.ts';
 import { UNHELD_READ } from './hold-auditor.ts';
+import { ImportedTable } from './imported-table.ts';
 import type { BugName } from './injected-bugs.ts';
 import { InsertedTable } from './inserted-table.ts';
 import { LateTable } from './late-table.ts';
@@ -62,6 +63,7 @@ export interface CellReport {
   /** Rows of INSERT statements that were compared. */
   readonly markerChanges: number;
   readonly insertedRows: number;
+  readonly imports: ImportedTable['counts'] | undefined;
   /** MERGE statements that were acknowledged. */
   readonly merges: number;
   readonly repairs: number;
@@ -83,6 +85,8 @@ export interface CellRunOptions {
   readonly scales?: boolean | undefined;
   /** Whether clients create tables, insert rows, and change types and dimensions with SQL. */
   readonly inserts?: boolean | undefined;
+  /** Whether a client imports a file that grows and is corrected. */
+  readonly imports?: boolean | undefined;
   /** Whether a client uses MERGE, and sub-queries in UPDATE and DELETE. */
   readonly merges?: boolean | undefined;
   /** Whether agents send late rows for several tiles at once. */
@@ -129,6 +133,7 @@ class CellRun {
   /** Absent with an injected bug, where no tiles are offloaded. */
   readonly #archived: ArchivedTable | undefined;
   readonly #inserted: InsertedTable | undefined;
+  readonly #imported: ImportedTable | undefined;
   readonly #merged: MergedTable | undefined;
   readonly #marked: MarkedTable | undefined;
   readonly #repaired: RepairedTable | undefined;
@@ -152,6 +157,7 @@ class CellRun {
     this.#restored = new RestoredTable(sdk, ground, TABLE.TableName);
     this.#archived = options.bug === undefined ? new ArchivedTable(sdk) : undefined;
     this.#inserted = options.inserts ? new InsertedTable(sdk) : undefined;
+    this.#imported = options.imports ? new ImportedTable(sdk) : undefined;
     this.#merged = options.merges ? new MergedTable(sdk) : undefined;
     this.#marked = options.inserts ? new MarkedTable(sdk) : undefined;
     this.#repaired = options.inserts ? new RepairedTable(sdk) : undefined;
@@ -176,6 +182,7 @@ class CellRun {
       ...always,
       this.#archived,
       this.#inserted,
+      this.#imported,
       this.#merged,
       this.#repaired,
       this.#marked,
@@ -239,6 +246,7 @@ class CellRun {
       manifests: this.#auditor.manifests.size,
       markerChanges: this.#marked?.changes ?? 0,
       insertedRows: this.#inserted?.rowsCompared ?? 0,
+      imports: this.#imported?.counts,
       merges: this.#merged?.moves.acknowledged ?? 0,
       repairs: this.#repaired?.repairs ?? 0,
       lateRequests: this.#late?.requests ?? 0,
@@ -260,6 +268,7 @@ class CellRun {
     await this.#within(this.#restored.check());
     if (this.#archived) await this.#within(this.#archived.check());
     if (this.#inserted) await this.#within(this.#inserted.check());
+    if (this.#imported) await this.#within(this.#imported.check());
     if (this.#merged) await this.#within(this.#merged.check());
     if (this.#marked) await this.#within(this.#marked.check());
     if (this.#repaired) await this.#within(this.#repaired.check());
@@ -335,6 +344,7 @@ class CellRun {
       ...(this.#options.bug === undefined ? [() => this.#restored.act()] : []),
       ...(archived ? [() => archived.act()] : []),
       ...(inserted && this.#random.integer(2) === 0 ? [() => inserted.act()] : []),
+      ...(this.#imported ? [() => this.#imported!.act()] : []),
       ...(this.#merged ? [() => this.#merged!.act()] : []),
       ...(this.#marked ? [() => this.#marked!.act()] : []),
       ...(repaired ? [() => repaired.act()] : []),

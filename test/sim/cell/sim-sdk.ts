@@ -84,6 +84,12 @@ export class SimSdk {
     this.#options.trace(line);
   }
 
+  /** Returns an SDK that sends all its requests to one endpoint, as a stream needs. */
+  pinned(): SimSdk {
+    const endpoint = this.#options.endpoint();
+    return new SimSdk({ ...this.#options, endpoint: () => endpoint });
+  }
+
   /** Retries a request until it gets a response, however long faults last. Throws SimError. */
   async call(name: string, request: object, mayRetry = () => true): Promise<Called> {
     const { time, random, trace } = this.#options;
