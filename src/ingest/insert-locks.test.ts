@@ -1,4 +1,5 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
+import { START_MS } from '../../test/support/components/new-catalog.ts';
 import { newIngest } from '../../test/support/components/new-ingest.ts';
 import { RowsLocked } from '../base/errors.ts';
 import { type OpenInsert, openInsert } from '../catalog/api.ts';
@@ -56,4 +57,28 @@ test('an upsert does not overwrite a row that was committed after it had read th
   expect(lockedFor('reading')).toEqual(['blind', 'insert']);
   await expect(wait('reading', 'insert')).rejects.toThrow('being rolled back');
   expect(entry('reading')?.abortedFor).toBe('outdated-read');
+});
+
+test('an appended row does not count as stored while only an open transaction has it', async () => {
+  const { catalog, ingest, post } = await newIngest();
+  const name = { database: 'iot', table: 'events' };
+  await catalog.own.createTable(name);
+  await catalog.own.updateTable({ ...name, traits: { isAppendOnly: true } });
+  const insert = { id: 'open', table: catalog.own.table(name).id, member: '', sealed: [] };
+  await catalog.commit(() => ({ kind: 'insert-opened', insert, atMs: 0 }));
+  const record = { Dimensions: [{ Name: 'till', Value: 'a' }], MeasureName: 'sale' };
+  const Records = [{ ...record, MeasureValue: '1', Time: String(START_MS) }];
+  const write = ingest.write.bind(ingest);
+  const append = (origin: string, settings: object) => {
+    vi.spyOn(ingest, 'write').mockImplementationOnce((batch, ...rest) => {
+      Object.assign(batch.settings, { origin, ...settings });
+      return write(batch, ...rest);
+    });
+    return post(JSON.stringify({ DatabaseName: 'iot', TableName: 'events', Records }));
+  };
+  const stored = { RecordsIngested: { Total: 1 } };
+  expect(await append('a.csv', { load: 'open', isInsert: true })).toMatchObject(stored);
+  for (const isKnownOrigin of [false, true])
+    expect(await append('a.csv', { load: 'later', isKnownOrigin })).toHaveProperty('error');
+  expect(await append('b.csv', { load: 'later' })).toMatchObject(stored);
 });

@@ -143,15 +143,20 @@ export async function storeRows(
       continue;
     }
     const { used } = rows.batches;
-    if (settings.isProbe) {
-      await noteRepeats(rows, { table, seriesOf, memory, earlier });
-      return [];
-    }
-    if (!isPartlyStored) for (const { tile } of used) store.checkTile?.(tile);
     for (const { batch } of used) {
       batch.lockedLoads = lockedLoads;
       batch.replacesInPlace = replacesInPlace;
     }
+    if (settings.isProbe) {
+      try {
+        await noteRepeats(rows, { table, seriesOf, memory, earlier });
+        return [];
+      } catch (error) {
+        await waitIfLocked(error);
+        continue;
+      }
+    }
+    if (!isPartlyStored) for (const { tile } of used) store.checkTile?.(tile);
     if (earlier !== undefined && (settings.isReported || settings.isSentAgain || lockedLoads))
       checker ??= new ConflictChecker(earlier, attempts, settings);
     const checking = checker?.check(rows, table, seriesOf);

@@ -7,9 +7,8 @@
  *   2026-12-18 08:00;München;21,5           the first row
  *
  * The search begins at the longest run of rows, and takes the header from the lines just above it.
- * It goes further up only if those lines merely interrupt the table, as a message does. A line that
- * can be read as a row is left out only on positive evidence, and if two lines can be the header,
- * the user is asked.
+ * It goes further up if those lines only interrupt the rows, as an error message of a logger does.
+ * If a line above the header can be a row, or if two lines can be the header, the user is asked.
  */
 import { AmbiguousLines } from './ambiguous-lines.ts';
 import {
@@ -146,7 +145,7 @@ function followsMetadata(line: SampleRow, header: SampleRow, { rows, kinds }: Ta
   return isNames && between.length === 1 && !isMessage(line.cells) && !sharesNames(header, line);
 }
 
-/** The number of columns with values that the line names. An index needs no name. */
+/** The number of columns with values that the line names. pandas leaves the first unnamed. */
 function namedIn({ cells }: SampleRow, kinds: readonly CellKind[]): number {
   return kinds.filter((kind, at) => kind !== 'empty' && (at === 0 || cells[at])).length;
 }
@@ -163,7 +162,7 @@ function candidatesAmong(
   // A line of another width is prose, unless no line of the right width follows it.
   const fitting = all.findLastIndex((row) => hasWidthOf(row, table));
   const near = all.filter((row, at) => at >= fitting || hasWidthOf(row, table));
-  // Below the first such line, one without a word in place of a value is a row.
+  // Except at the very top, a line needs a word in a column of numbers or times, or it is a row.
   const worded = near.filter(
     (row, at) => (isTop && at === 0) || typedCells(row, kinds).words.length > 0,
   );
@@ -175,31 +174,40 @@ function narrowed(candidates: readonly SampleRow[], table: Table): readonly Samp
   const { rows, kinds, names, certain } = table;
   if (candidates.length < 2) return candidates;
   const descriptions = rows.filter((row) => describesColumns(row, kinds));
-  const isLevel = (row: SampleRow, first: SampleRow) =>
+  const continuesHeader = (row: SampleRow, first: SampleRow) =>
     headerNames([first, ...descriptions], first).lines.includes(row.line);
   const isLikeRows = (row: SampleRow) =>
     typedCells(row, kinds).numbers > 0 ||
     [...certain].some(({ cells }) =>
       kinds.some((kind, at) => kind === 'text' && cells[at] !== '' && cells[at] === row.cells[at]),
     );
-  const isLabelledValue = ({ cells }: SampleRow) => lastFilled(cells) === 2 && isValue(cells[1]!);
-  const isApart = (row: SampleRow) => !rows.some(({ line }) => line === row.line - 1);
+  const isSetting = ({ cells }: SampleRow) => lastFilled(cells) === 2 && isValue(cells[1]!);
+  const followsGap = (row: SampleRow) => !rows.some(({ line }) => line === row.line - 1);
   // In a time series, a line with a word in place of the time is certainly no row.
   const beginsTable = (row: SampleRow) =>
-    isApart(row) && kinds[0] === 'time' && hasWidthOf(row, table) && !isMessage(row.cells);
+    followsGap(row) && kinds[0] === 'time' && hasWidthOf(row, table) && !isMessage(row.cells);
+  // The most reliable evidence comes first.
   const evidence: readonly ((row: SampleRow, left: readonly SampleRow[]) => boolean)[] = [
+    // It has a column that the user has named.
     (row) => hasKnownName(row, names),
-    (row, left) => !isLabelledValue(row) || row === left.findLast(({ cells }) => cells[0] !== ''),
+    // It is no setting, such as `Date,2026-12-18`, above another candidate.
+    (row, left) => !isSetting(row) || row === left.findLast(({ cells }) => cells[0] !== ''),
+    // It is no line of units below another candidate.
     (row, [first]) => row === first || !(descriptions.includes(row) && isUnits(row)),
+    // No later candidate begins the table after an empty line.
     (row, left) => !left.some((other) => other.line > row.line && beginsTable(other)),
+    // It names the time column.
     (row) => timeNameAt(row.cells, kinds) >= 0,
-    (row, [first]) => row === first || !isLevel(row, first!),
+    // It is neither the second line of a header of several lines, nor like the rows.
+    (row, [first]) => row === first || !continuesHeader(row, first!),
     (row, [first]) => row === first || !isLikeRows(row),
+    // No line of its width names more columns.
     (row, left) =>
       left.every(
         (other) =>
           other.cells.length !== row.cells.length || namedIn(other, kinds) <= namedIn(row, kinds),
       ),
+    // It is no comment.
     ({ cells }) => !cells[0]!.startsWith('#'),
   ];
   return evidence.reduce((left, holds) => {

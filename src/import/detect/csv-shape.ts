@@ -26,7 +26,10 @@ const COLUMNS_TYPICAL = 64;
 const DATE = /^\d+[-/.]\w+[-/.]\d/;
 const CLOCK = /^\d+:\d\d/;
 
-/** Of equally long runs, it returns the last. Lines of one cell count only if few are wider. */
+/**
+ * Of equally long runs, it returns the last. Lines of one cell are taken for titles if two
+ * wider lines have the same width.
+ */
 export function longestRun(rows: readonly SampleRow[], header?: SampleRow): Run {
   const groups: SampleRow[][] = [];
   for (const row of rows) {
@@ -89,9 +92,12 @@ export function typicalKinds(all: readonly SampleRow[], width: number): readonly
 /** Leaves out the repetitions of a line without values, such as the header. */
 export function distinct(rows: readonly SampleRow[]): readonly SampleRow[] {
   const seen = new Set<string>();
-  return rows.filter(
-    ({ cells }) => cells.some(isValue) || seen.size < seen.add(cells.join('\n')).size,
-  );
+  return rows.filter(({ cells }) => {
+    if (cells.some(isValue)) return true;
+    const isNew = !seen.has(cells.join('\n'));
+    seen.add(cells.join('\n'));
+    return isNew;
+  });
 }
 
 /**
@@ -124,7 +130,7 @@ export function untilOtherWidth(rows: readonly SampleRow[]): readonly SampleRow[
   return end < 0 ? rows : rows.slice(0, end);
 }
 
-/** Whether the rows have a header with a time column, and either data or the same names below. */
+/** Whether a header names a time above two rows. One row is enough if `next` repeats its names. */
 function isTimeSeries(rows: readonly SampleRow[], next: SampleRow): boolean {
   const data = rows.filter(({ cells }) => cells.some(isValue)).slice(-ROWS_TYPICAL);
   return rows.some(({ line, cells: names }) => {

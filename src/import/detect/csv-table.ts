@@ -52,9 +52,10 @@ function tableOf(lines: readonly SampleRow[], hints: CsvHints) {
   const { headerLines = [], rowLines, names = [], missing } = hints;
   const [from = 0, until = 0] = headerLines;
   const [firstLine, lastLine = Number.POSITIVE_INFINITY] = rowLines ?? [];
-  const within = lines.filter(({ line }) => from <= line && line <= lastLine);
-  const upper = firstTable(until > 0 && !rowLines ? untilOtherWidth(within) : within);
-  const own = (upper.at(-1)?.line ?? 0) < (firstLine ?? 0) ? within : upper;
+  const stated = lines.filter(({ line }) => from <= line && line <= lastLine);
+  const upper = firstTable(until > 0 && !rowLines ? untilOtherWidth(stated) : stated);
+  // Later tables do not decide the layout, unless the user has said that the rows are there.
+  const own = (upper.at(-1)?.line ?? 0) < (firstLine ?? 0) ? stated : upper;
   const rows = own.map((row) => ({ ...row, cells: withoutMarkers(row.cells, missing) }));
   const bodyBelow = (above: number): Body => {
     const below = rows.filter(({ line }) => line > above);
@@ -67,7 +68,7 @@ function tableOf(lines: readonly SampleRow[], hints: CsvHints) {
       : findHeader(bodyBelow(0), { firstLine, names });
   const written = own.find((row) => row.line === line);
   if (written === undefined) return undefined;
-  if (until === 0 && !rowLines) checkOtherTables(written, own, within.slice(own.length));
+  if (until === 0 && !rowLines) checkOtherTables(written, own, stated.slice(own.length));
   // In a short file, the header and its titles may have been the longest run.
   const body = bodyBelow(written.line);
   const offset = offsetOf(written, body);

@@ -31,7 +31,7 @@ export type HeaderOffset = 'row names' | 'label';
 const LABEL = /^(?:[#%;!/]+(?:fields)?|[#%;!/]*\s*\w+:)$/i;
 const DATE = /^\d{1,4}[-/.]\w{1,3}[-/.]\d{1,4},?$/;
 const CLOCK = /^\d\d?:\d\d/;
-const AFTER_CLOCK = /^(?:[AP]M|UTC|GMT|Z|[-+]\d\d:\d\d|[-+][01]\d[03]0)$/i;
+const AFTER_CLOCK = /^(?:[AP]M|UTC|GMT|Z|[-+]\d\d:\d\d|(?:\+[01]|-0)\d{3})$/i;
 
 /** Returns the cells of a header, each at the position of its column. */
 export function alignedNames(cells: readonly string[], offset: HeaderOffset | undefined) {
@@ -57,7 +57,7 @@ export function withWholeTimes<Cell extends string | null>(cells: readonly Cell[
   return joined;
 }
 
-/** The lines below a header, and what their columns hold. */
+/** The sampled lines of a table, and what its columns hold. */
 export interface Body {
   readonly rows: readonly SampleRow[];
   readonly kinds: readonly CellKind[];
@@ -73,7 +73,10 @@ export function offsetOf(header: SampleRow, body: Body): HeaderOffset | undefine
   return hasRowNames(header, body) === true ? 'row names' : undefined;
 }
 
-/** Returns 'unclear' if the rows may as well end with a separator. */
+/**
+ * Whether the rows begin with a name for which the header has no cell. It is 'unclear' if they begin
+ * with their numbers and end with an empty cell, because either may be the one without a heading.
+ */
 function hasRowNames(header: SampleRow, body: Body): boolean | 'unclear' {
   const { cells } = header;
   const { kinds, width } = body;

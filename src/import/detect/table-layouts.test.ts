@@ -182,6 +182,11 @@ describe('names are assigned to rows of another width', () => {
     expect((await read(text + text)).rows).toMatchObject([first, second, first, second]);
   });
 
+  test('with a value that looks like a UTC offset', async () => {
+    const { rows } = await read(`time depth\n${T1} -1000\n${T2} -1001\n`);
+    expect(rows[0]).toEqual({ time: T1, depth: '-1000' });
+  });
+
   test('with the row names of a list', async () => {
     const { rows } = await read('"mpg" "cyl"\n"Mazda RX4" 21 6\n"Valiant" 18.1 8\n');
     expect(rows[1]).toEqual({ column_1: 'Valiant', mpg: '18.1', cyl: '8' });
@@ -207,6 +212,8 @@ describe('a line between blocks', () => {
   const blocks = (one: string, other: string) => `${one}\n${T1},1\n${T2},2\n\n${other}\n${T3},3\n`;
   test.each([
     ['Sensor,freezer\ntime,v', 'Sensor,oven\ntime,v'],
+    ['Host,192.168.1.10\ntime,v', 'Host,192.168.2.10\ntime,v'],
+    ['Probe,10-A-1\ntime,v', 'Probe,10-B-2\ntime,v'],
     ['Sensor,1\ntime,v', 'Sensor,2\ntime,v'],
     ['Sensor,freezer\ntime,v', 'Sensor,oven'],
     ['# Probe 2024\ntime,v', '# Probe 2025\ntime,v'],

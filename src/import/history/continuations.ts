@@ -1,7 +1,7 @@
 /**
  * Decides which input file continues which earlier import. A file continues an import if it begins
- * with all the complete rows that the import has read. An import is continued by at most one file,
- * and by none while its own file is among the inputs, unchanged.
+ * with all the rows that the import has read, except for a last line that was unfinished. An import
+ * is continued by at most one file, and by none while its own file is among the inputs, unchanged.
  */
 import { type Interval, intersectionOf, unionOf } from '../../base/numbers/intervals.ts';
 import { type ImportRecord, latestRecords } from '../../base/rows/import-records.ts';

@@ -2,7 +2,7 @@
  * Keeps the records of a running import up to date. A file is recorded before any of its rows is
  * sent, and rows are added to the record only after the server has stored them. So a record never
  * claims too much. After a crash, the rows that it lacks are sent again, and the server recognizes
- * those that it has.
+ * those that it has. An import that replaces others is recorded by its commit instead.
  */
 import { type Interval, withoutAll } from '../../base/numbers/intervals.ts';
 import { storedRanges } from '../../base/rows/import-records.ts';
@@ -21,8 +21,8 @@ export class ImportLedger {
   readonly #files: readonly RecognizedFile[];
   #place: ImportPosition = { file: 0, rows: 0 };
   /** The stored rows that the server has not been told of, by the index of their file. */
-  readonly #unrecorded = new Map<number, readonly Interval[]>();
-  #unrecordedRows = 0;
+  readonly #pending = new Map<number, readonly Interval[]>();
+  #pendingRows = 0;
   #recording: Promise<void> = Promise.resolve();
 
   private constructor(table: ImportTable, files: readonly RecognizedFile[]) {
@@ -52,25 +52,25 @@ export class ImportLedger {
     const until = place.file === index ? place.rows : record.rows;
     const failed = rejected.map(({ source: { row } }): Interval => [row, row + 1]);
     const stored = withoutAll([[from, until]], [...skipped, ...failed]);
-    this.#unrecorded.set(index, storedRanges([...(this.#unrecorded.get(index) ?? []), ...stored]));
-    this.#unrecordedRows += until - from;
-    if (this.#unrecordedRows < RECORDED_EVERY_ROWS) return;
+    this.#pending.set(index, storedRanges([...(this.#pending.get(index) ?? []), ...stored]));
+    this.#pendingRows += until - from;
+    if (this.#pendingRows < RECORDED_EVERY_ROWS) return;
     // After a failure, the rows are recorded by the next request.
     this.flush().catch(() => {});
   }
 
   /** Resolves when the server knows of all rows that are stored so far. */
   flush(): Promise<void> {
-    this.#unrecordedRows = 0;
+    this.#pendingRows = 0;
     const record = async (): Promise<void> => {
-      const sent = [...this.#unrecorded];
+      const sent = [...this.#pending];
       const progress = sent.map(([index, stored]) => {
         const { file, load } = this.#files[index]!.record!;
         return { file, load, stored };
       });
       await recordImports(this.#table, 'Progress', progress);
       for (const [index, stored] of sent)
-        if (this.#unrecorded.get(index) === stored) this.#unrecorded.delete(index);
+        if (this.#pending.get(index) === stored) this.#pending.delete(index);
     };
     this.#recording = this.#recording.then(record, record);
     return this.#recording;

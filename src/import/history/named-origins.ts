@@ -20,6 +20,7 @@ export interface NamedSource {
 }
 
 export interface FileHead {
+  /** The hashes of the first two rows. A source has them with a comma in between. */
   readonly first: readonly string[];
   /** The hash of the first row, that of the first two, and so on. */
   readonly hashes: readonly string[];
@@ -48,7 +49,9 @@ export function takeOrigin(file: SourceFile, taken: Set<string>): string {
   const name = locationOf(file).split(/[/\\]/).at(-1)!.replace(/\.gz$/, '');
   for (let count = 1; ; count++) {
     const origin = `${name} ${count}`;
-    if (taken.size < taken.add(origin).size) return origin;
+    if (taken.has(origin)) continue;
+    taken.add(origin);
+    return origin;
   }
 }
 

@@ -8,6 +8,10 @@
  *     shares nothing                                    all rows are sent
  *
  * Tables whose rows all have keys need none of this, because they recognize each row by its key.
+ *
+ * In this directory, an *input* is a file that the user has passed. A string named `file` is the id
+ * that the table has for an imported file, and `load` is the id of one run of an import. The hidden
+ * column `ts:source` of each row begins with the id of its file.
  */
 import { IMPORT_FILES_AT_ONCE_MAX } from '../../base/limits/batch-load.ts';
 import { sumOf } from '../../base/numbers/arithmetic.ts';
@@ -52,7 +56,7 @@ export interface RecognitionOptions extends OverlapChoice {
 export interface RecognizedFile extends Delivery {
   /** Absent if there is nothing to send, or if the server keeps no records. */
   readonly record?: NewRecord | undefined;
-  /** The id of the import that it continues. */
+  /** The id of the imported file that it continues, as users see it. */
   readonly continues?: string | undefined;
   /** Whether that import has stored an unfinished last line, which the file has completed since. */
   readonly completesLine?: boolean;
@@ -75,7 +79,7 @@ export async function recognizeFiles(
   const stored = new StoredRows(table, mapping === undefined || mapping.time !== undefined);
   const canAsk = await stored.hasSources();
   const appendsAll = IsAppendOnly || (mapping && Object.keys(mapping.dimensions).length === 0);
-  // Any other table appends only its rows without dimensions, so the others are all sent again.
+  // Any other table recognizes most rows by their keys, so no rows are skipped, and none recorded.
   const records = appendsAll ? Imports : undefined;
   if (records === undefined && replace.length > 0)
     throw cannotReplace(table, Imports !== undefined);
@@ -156,29 +160,25 @@ class Recognition {
       if (shared.has('') && replaces.length > 0) throw hasRowsWithoutSource(input);
       files.push(await this.#plan(input, file, { match, isStored: shared.has(file) }));
     }
-    if (overlaps.length > 0 && !this.#options.asNew)
-      throw new OverlappingFiles(
-        overlaps,
-        this.#records && stored && (this.#options.replace ?? []),
-      );
+    const { asNew, replace = [] } = this.#options;
+    const canReplace = this.#records !== undefined && stored !== undefined;
+    if (overlaps.length > 0 && !asNew)
+      throw new OverlappingFiles(overlaps, canReplace ? replace : undefined);
     return replaces.length === 0 ? files : withReplaced(files, replaces);
   }
 
   async #match(inputs: readonly Input[], stored: StoredRows | undefined) {
-    // A single file that is declared to be new may also begin with all rows of another.
-    const isAllowed = ({ hasSameName }: Match) =>
-      hasSameName || !this.#options.asNew || inputs.length > 1;
     const found = inputs.flatMap(({ compared, index, name }) =>
       this.#recorded.matchesOf(compared, index, name),
     );
-    const recorded = chooseMatches(found.filter(isAllowed));
+    const recorded = chooseMatches(found);
     const others = inputs.filter(({ index }) => !recorded.has(index));
     if (stored === undefined) return recorded;
     this.#unrecorded = await UnrecordedFiles.among(stored, others);
     const isOpen = (file: string) => this.#isCurrent(file) && !this.#takenFiles.has(file);
     const named: Match[] = [];
     for (const input of others) named.push(...(await this.#unrecorded.matchesOf(input, isOpen)));
-    return new Map([...recorded, ...chooseMatches(named.filter(isAllowed))]);
+    return new Map([...recorded, ...chooseMatches(named)]);
   }
 
   /** Whether the file has been replaced neither earlier nor by this import. */
@@ -199,23 +199,24 @@ class Recognition {
 
   /** Returns the files with which the input shares rows, each with the line of such a row. */
   async #sharedRows(input: Input, match: Match | undefined): Promise<ReadonlyMap<string, number>> {
-    // If it shared rows with a file when it was imported before, both are known to be different.
+    // Shared rows that an earlier import of this file has had were accepted then.
     const sampled = [...input.compared.shared].filter(([, { row }]) => row >= (match?.rows ?? 0));
     const asked = match === undefined ? await this.#unrecorded?.sharedBy(input) : undefined;
     return new Map([...(asked ?? []), ...sampled.map(([file, { line }]) => [file, line] as const)]);
   }
 
-  /**
-   * The id of a new file follows from its rows. Two imports of it that run at once therefore store
-   * each row once, and so does a later one if the table has forgotten the file.
-   */
+  /** Returns the id for an input that continues no import. */
   async #newFile(input: Input): Promise<string> {
-    // Release 0.5.0 may have imported it, which only the server can find out, by its name.
-    if (this.#records === undefined || this.#unrecorded?.meetsRowsWithoutSource(input) !== false)
+    // Without records, or if release 0.5.0 may have imported it, the server recognizes it by name.
+    const isCertainlyNew = this.#unrecorded?.meetsRowsWithoutSource(input) === false;
+    if (this.#records === undefined || !isCertainlyNew)
       return fileOf(takeOrigin(input.source, this.#takenOrigins), await input.head());
+    // The id follows from the rows, so two imports of the file that run at once store each row once.
     for (let count = 1; ; count++) {
       const file = importIdOf(`${input.compared.hash} ${count}`);
-      if (this.#takenFiles.size < this.#takenFiles.add(file).size) return file;
+      if (this.#takenFiles.has(file)) continue;
+      this.#takenFiles.add(file);
+      return file;
     }
   }
 
@@ -264,14 +265,14 @@ function withReplaced(files: readonly RecognizedFile[], replaces: readonly strin
 function cannotReplace({ database, table }: ImportTable, keepsRecords: boolean): FileError {
   return new FileError(
     keepsRecords
-      ? `${database}.${table} is not append-only, so it has no imports to replace, but rows.`
+      ? `${database}.${table} is not append-only, so no import can be replaced. Use --replace to overwrite rows.`
       : 'This server keeps no records of imports, so none can be replaced. It needs release 0.7.0, without --compatible-with.',
   );
 }
 
 function hasRowsWithoutSource({ source }: Input): FileError {
   return new FileError(
-    `${locationOf(source)} shares rows with some that name no file, as those from release 0.5.0 and ` +
-      'from other writers. They would not be replaced. DELETE them first, WHERE "ts:source" IS NULL.',
+    `${locationOf(source)} shares rows with stored rows of unknown origin, such as those from release 0.5.0 ` +
+      'or from other writers. They would not be replaced. DELETE them first, WHERE "ts:source" IS NULL.',
   );
 }

@@ -79,7 +79,8 @@ export class UnrecordedFiles {
 
   /**
    * The hash in a source covers only the start of a long file. If a later line has been added or
-   * removed, the following rows have other line numbers, and would be stored a second time.
+   * removed, the following rows have other line numbers, and would be stored a second time. So the
+   * file and the table must have equally many rows between the first and the last stored time.
    */
   async #hasEqualCount(input: UnrecordedInput, file: string): Promise<boolean> {
     const own = this.sources.filter(({ source }) => source.startsWith(file));

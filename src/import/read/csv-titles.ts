@@ -1,8 +1,11 @@
 /**
  * The lines around the first header of a file, by which the titles of later blocks are judged:
  *
- *   Sensor,freezer            Sensor,oven
- *   time,celsius              time,celsius
+ *   Sensor,freezer            the title of the first block
+ *   time,celsius
+ *   2026-12-18 08:00,-18.5
+ *   Sensor,oven               the title of a later one
+ *   time,celsius
  *
  * Concatenated files repeat such lines. If they differ in more than their dates, the blocks may
  * belong to different series, and nothing in the rows would tell those apart.
@@ -11,7 +14,13 @@ import { lastFilled } from '../detect/csv-cells.ts';
 import type { Cells } from './csv-columns.ts';
 
 const LINES_MAX = 500;
-const DATES = /\d{1,4}[-/.]\w{1,3}[-/.]\d{1,4}T?|\d\d?:\d\d(?::\d\d(?:\.\d+)?)?(?: ?[AP]M)?/gi;
+const DATE = String.raw`\d{4}[-/.]\d\d?[-/.]\d\d?|\d\d?[-/.](?:\d\d?|[a-z]{3})[-/.](?:\d{4}|\d\d)`;
+const CLOCK = String.raw`\d\d?:\d\d(?::\d\d(?:\.\d+)?)?(?: ?[AP]M|Z)?`;
+/** Whole dates and times of day, but no parts of addresses or serial numbers. */
+const DATES = new RegExp(
+  String.raw`(?<![\w.:-])(?:(?:${DATE})(?:T${CLOCK})?|${CLOCK})(?![\w:]|\.\d)`,
+  'gi',
+);
 
 export class CsvTitles {
   readonly #texts = new Set<string>();

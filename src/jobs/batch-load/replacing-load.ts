@@ -3,6 +3,7 @@
  * rows stay hidden until a single commit shows them, deletes the rows of the earlier files, and
  * records the new files. If it is closed before that, it is rolled back.
  */
+import { assert } from '../../base/assert.ts';
 import { tableResource } from '../../base/caller.ts';
 import { validation } from '../../base/errors.ts';
 import { FastPaths } from '../../base/fast-paths.ts';
@@ -45,6 +46,7 @@ export class ReplacingLoad {
   readonly #opened: Promise<BulkLoad>;
   readonly #committed: Promise<unknown>;
   #end = (): void => {};
+  #isFlushed = false;
 
   /** `id` becomes the id of the transaction. Throws ValidationException if it has been used. */
   constructor(
@@ -78,6 +80,7 @@ export class ReplacingLoad {
         open(load);
         await ended;
         rows.signal.throwIfAborted();
+        assert(this.#isFlushed, 'a load that is closed early has been aborted');
         await load.flush();
       } finally {
         await load.close();
@@ -106,6 +109,7 @@ export class ReplacingLoad {
 
   /** Commits. Only then do the rows count as done. No further batch may follow. */
   async flush(): Promise<void> {
+    this.#isFlushed = true;
     this.#end();
     await this.#committed;
     this.#options.onDone?.(this.rows);

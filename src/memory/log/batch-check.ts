@@ -204,8 +204,11 @@ function storedRow(
   const stored = chunks.find(series, batch.time.i32[row * 2]!, batch.time.i32[row * 2 + 1]!);
   if (stored === undefined) return undefined;
   const code = batch.lockedLoads && loadCodeOf(stored, tile);
-  // An appended row conflicts instead, and is tried again in another slot.
-  if (code === undefined || versionOf(batch, row).hi < 0) return stored;
+  if (code === undefined) return stored;
+  // An appended row conflicts instead, and is tried again in another slot. But if it has the id of
+  // the locked row, it would count as stored, and be lost if that row is rolled back.
+  const [own, other] = [versionOf(batch, row), storedVersion(chunks, stored)];
+  if (own.hi < 0 && (own.hi !== other.hi || own.lo !== other.lo)) return stored;
   const holder = batch.lockedLoads?.find((load) => dictionary.codeOf(load) === code);
   if (holder !== undefined) throw new RowsLocked([holder]);
   return stored;

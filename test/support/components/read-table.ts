@@ -2,7 +2,7 @@
 
 import type { BuiltRecord } from '../../../src/codecs/columns/built-record.ts';
 import { TextDecoding } from '../../../src/codecs/text/text-encoding.ts';
-import { findCsvLayout } from '../../../src/import/detect/csv-layout.ts';
+import { findCsvLayout } from '../../../src/import/detect/detect-csv.ts';
 import { textKind } from '../../../src/import/detect/file-kind.ts';
 import {
   type Guess,
