@@ -67,7 +67,12 @@ test('an appended row does not count as stored while only an open transaction ha
   const insert = { id: 'open', table: catalog.own.table(name).id, member: '', sealed: [] };
   await catalog.commit(() => ({ kind: 'insert-opened', insert, atMs: 0 }));
   const record = { Dimensions: [{ Name: 'till', Value: 'a' }], MeasureName: 'sale' };
-  const Records = [{ ...record, MeasureValue: '1', Time: String(START_MS) }];
+  // Rows with one key give the table slots, in which a row that may be known is looked for first.
+  const Records = ['1', '2'].map((MeasureValue) => ({
+    ...record,
+    MeasureValue,
+    Time: `${START_MS}`,
+  }));
   const write = ingest.write.bind(ingest);
   const append = (origin: string, settings: object) => {
     vi.spyOn(ingest, 'write').mockImplementationOnce((batch, ...rest) => {
@@ -76,7 +81,7 @@ test('an appended row does not count as stored while only an open transaction ha
     });
     return post(JSON.stringify({ DatabaseName: 'iot', TableName: 'events', Records }));
   };
-  const stored = { RecordsIngested: { Total: 1 } };
+  const stored = { RecordsIngested: { Total: 2 } };
   expect(await append('a.csv', { load: 'open', isInsert: true })).toMatchObject(stored);
   for (const isKnownOrigin of [false, true])
     expect(await append('a.csv', { load: 'later', isKnownOrigin })).toHaveProperty('error');

@@ -1,3 +1,4 @@
+/** What has been detected about a CSV file (detect-csv.ts), and what a user can state about it. */
 import type { LineHints } from './ambiguous-lines.ts';
 import type { CellKind } from './csv-cells.ts';
 import type { TimeSlots } from './csv-wide.ts';

@@ -1,3 +1,7 @@
+/**
+ * Describes the table among the first lines of a CSV file, once they are split into cells: its
+ * header (csv-header.ts), the names of its columns, and its first row.
+ */
 import { distinctNames } from '../../codecs/text/api.ts';
 import { isMissing } from '../infer/column-profile.ts';
 import { AmbiguousLines } from './ambiguous-lines.ts';

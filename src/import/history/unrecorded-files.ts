@@ -1,7 +1,7 @@
 /**
- * Examines the inputs that continue no record of an import, by asking the table about its rows. Such
- * an input may continue an import of an earlier release (named-origins.ts), or be a part of any
- * imported file.
+ * Examines the inputs that continue no record of an import, by asking the table about its rows.
+ * Such an input may continue an import of an earlier release (named-origins.ts), or be a part of
+ * any imported file.
  */
 import { larger, smaller } from '../../base/numbers/arithmetic.ts';
 import { ColumnReader } from '../../codecs/columns/api.ts';

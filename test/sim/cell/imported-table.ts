@@ -1,7 +1,7 @@
 /**
- * Append-only tables of a simulated cell that the importer fills from a log file, which grows and is
- * corrected. An import that fails is run again, as a user would. Afterwards the table has each row
- * of the file once. A replacement that fails leaves either the old rows or the new ones.
+ * Append-only tables of a simulated cell that the importer fills from a log file, which grows and
+ * is corrected. An import that fails is run again, as a user would. Afterwards the table has each
+ * row of the file once. A replacement that fails leaves either the old rows or the new ones.
  */
 import type { Mapping } from '../../../src/import/api.ts';
 import {
