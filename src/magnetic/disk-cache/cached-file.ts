@@ -68,6 +68,8 @@ export class CachedFile {
   #stamp: string | undefined;
   #isWriting = false;
   #reads: readonly RangeRead[] = [];
+  /** The ranges that have been downloaded, and whose verification has not ended. */
+  #unverified: readonly Interval[] = [];
 
   /** `queue` may still be removing an earlier file of this path. */
   constructor(path: string, queue: SerialQueue, deps: CachedFileDeps) {
@@ -148,7 +150,8 @@ export class CachedFile {
     const { requester, forceVerify = false } = options;
     await this.#queue.run(async () => this.notice());
     let left = forceVerify ? blocks : blocks.filter((block) => !this.#isVerified(block));
-    if (this.#isInherited || (forceVerify && this.exists)) {
+    const hasArrived = left.some((block) => covers(this.#unverified, [intervalOf(block)]));
+    if (this.#isInherited || hasArrived || (forceVerify && this.exists)) {
       left = await this.#verify(left);
       this.#forget(left.filter((block) => this.#isVerified(block)).map(intervalOf));
     }
@@ -214,6 +217,7 @@ export class CachedFile {
         if (fileStamp(this.path)?.bytes !== size) await file.truncate(size);
         for (const [from, until] of withoutAll([[offset, offset + body.length]], this.#verified))
           await file.write([body.subarray(from - offset, until - offset)], from);
+        this.#unverified = unionOf([...this.#unverified, [offset, offset + body.length]]);
       } finally {
         this.#isWriting = false;
         this.#restamp();
@@ -232,6 +236,7 @@ export class CachedFile {
       const wrong = await wrongBlocks(file, blocks).finally(() => file.close());
       const right = withoutAll(blocks.map(intervalOf), wrong.map(intervalOf));
       this.#verified = unionOf([...this.#verified, ...right]);
+      this.#unverified = withoutAll(this.#unverified, blocks.map(intervalOf));
       this.#resize(this.bytes);
       return wrong;
     });

@@ -43,8 +43,8 @@ export async function spillRun(job: SpillJob, memory = newJobMemory()): Promise<
   for (const [run, id] of rows.runSeries.entries())
     seriesIds.fill(id, rows.runStarts[run], rows.runStarts[run + 1]);
   const ordinals = rows.ordinals();
-  const minTime = job.blocks.map((block) => block.minTime).reduce(smaller);
-  const maxTime = job.blocks.map((block) => block.maxTime).reduce(larger);
+  const minTime = job.blocks.map((block) => block.minTime).reduce(smaller, ALL_TIMES.untilTime);
+  const maxTime = job.blocks.map((block) => block.maxTime).reduce(larger, ALL_TIMES.fromTime);
   const blocks: SpilledBlock[] = [];
   const [pending, batches]: [Uint8Array[], Uint8Array[]] = [[], []];
   const pieces = encodedPieces(rows, memory.columns);
