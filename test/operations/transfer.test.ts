@@ -409,7 +409,12 @@ describe('tessera export followed by tessera import yields an identical table', 
     const args = ['import', source, '--database', 'plant', '--table', 'many', '--create'];
     // Progress is saved once a second, and a fast machine would have finished by then.
     let delayMs = 1100;
-    const endpoint = await startProxy((operation) => operation === 'LoadColumns' && sleep(delayMs));
+    let requests = 0;
+    const endpoint = await startProxy((operation, answer) => {
+      if (operation !== 'LoadColumns') return undefined;
+      // The first request opens a stream, which would report all these rows at once.
+      return requests++ === 0 ? answer.writeHead(400).end('{}') : sleep(delayMs);
+    });
     args.push('--progress', progress, '--connections', '1', '--endpoint', endpoint);
     await killedAfter(progress, /"place":\{"file":0,"rows":[1-9]/, args);
     delayMs = 0;

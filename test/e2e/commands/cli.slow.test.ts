@@ -1,4 +1,5 @@
 /** Tests the commands as scripts see them: exit codes, data on stdout, and messages on stderr. */
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
@@ -6,6 +7,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { needs } from '../../harness/needs.ts';
+import { withoutOverridden } from '../../support/servers/server-flags.ts';
 import { runCommand, startTessera, type Tessera } from '../../support/servers/tessera.ts';
 
 let server: Tessera;
@@ -37,7 +39,10 @@ const NOBODY = {
 };
 
 const query = (sql: string, ...args: readonly string[]) =>
-  runCommand(['query', sql, '--data', `${tmpdir()}/tessera-nowhere`, ...args], NOBODY);
+  runCommand(
+    ['query', sql, ...withoutOverridden(['--data', `${tmpdir()}/tessera-nowhere`, ...args])],
+    NOBODY,
+  );
 
 describe('tessera query', () => {
   test('prints CSV to a pipe and exits with 0', async () => {
