@@ -190,8 +190,14 @@ class History {
     vi.stubEnv('AWS_ACCESS_KEY_ID', accessKeyId);
     vi.stubEnv('AWS_SECRET_ACCESS_KEY', secretAccessKey);
     const flags = {
-      ...{ endpoint, database: 'labs', table: this.#table, connections: '2', dimensions: 'place' },
-      ...{ progress: `${this.#folder}.json`, rejected: `${this.#folder}.csv`, ...more },
+      endpoint,
+      database: 'labs',
+      table: this.#table,
+      connections: '2',
+      dimensions: 'place',
+      progress: `${this.#folder}.json`,
+      rejected: `${this.#folder}.csv`,
+      ...more,
     } as ImportFlags;
     try {
       await storeFiles([this.#folder], flags, findServer(flags, 'WRITE'));
@@ -246,7 +252,11 @@ class History {
   }
 
   async #expectModel(): Promise<void> {
-    const stored = await this.#sql('SELECT n, amount FROM $').catch(() => []);
+    const stored = await this.#sql('SELECT n, amount FROM $').catch((error: Error) => {
+      // Until an import has written rows, the table has no such columns.
+      if (this.#logs.some(({ taken }) => taken > 0)) throw error;
+      return [];
+    });
     const rows = this.#logs.flatMap((log) => log.rows.map(({ id, amount }) => `${id},${amount}`));
     expect(stored.map(String).sort(), this.steps.join('\n')).toEqual(rows.sort());
   }
