@@ -27,8 +27,8 @@ const DATE = /^\d+[-/.]\w+[-/.]\d/;
 const CLOCK = /^\d+:\d\d/;
 
 /**
- * Of equally long runs, it returns the last. Lines of one cell are taken for titles if two
- * wider lines have the same width.
+ * Returns the run that is most likely the table, and the last of equally long ones. Lines of one
+ * cell are ignored as titles, unless no two of the other lines have equally many cells.
  */
 export function longestRun(rows: readonly SampleRow[], header?: SampleRow): Run {
   const groups: SampleRow[][] = [];
@@ -47,7 +47,7 @@ export function longestRun(rows: readonly SampleRow[], header?: SampleRow): Run 
   return best;
 }
 
-/** Whether a run only describes a later one, however long it is, because only that has times. */
+/** A run without times that lies above one with times is a preamble, even if it is longer. */
 export function isPreambleOf(above: Run, below: Run): boolean {
   return isAbove(above, below) && !above.isTimed && below.isTimed;
 }
@@ -130,7 +130,10 @@ export function untilOtherWidth(rows: readonly SampleRow[]): readonly SampleRow[
   return end < 0 ? rows : rows.slice(0, end);
 }
 
-/** Whether a header names a time above two rows. One row is enough if `next` repeats its names. */
+/**
+ * Whether the lines have a header with a time column, and at least two rows below it. One row is
+ * enough if `next`, the header of the following table, repeats its names.
+ */
 function isTimeSeries(rows: readonly SampleRow[], next: SampleRow): boolean {
   const data = rows.filter(({ cells }) => cells.some(isValue)).slice(-ROWS_TYPICAL);
   return rows.some(({ line, cells: names }) => {

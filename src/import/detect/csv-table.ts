@@ -24,7 +24,10 @@ import { statedZone } from './csv-zone.ts';
 
 export type TableLayout = Omit<CsvLayout, 'separator' | 'quote'>;
 
-/** Throws AmbiguousLines, also if the names of the header cannot be matched with the values. */
+/**
+ * Returns the layout of the table. Throws AmbiguousLines if it is unclear which line is the header
+ * or which table is meant, or if the header and the rows differ in width without an explanation.
+ */
 export function layoutOf(
   lines: readonly SampleRow[],
   hints: CsvHints,

@@ -11,7 +11,10 @@ export interface ImportTable {
   readonly call: (operation: string, request: object) => Promise<unknown>;
 }
 
-/** A new record, with the hash of the file's latest one if it has any. */
+/**
+ * A record that is about to be stored. `follows` is the hash in the file's previous record, by
+ * which the server notices that another import has continued the file meanwhile.
+ */
 export type NewRecord = ImportRecord & { readonly follows?: string | undefined };
 
 export interface ListedImports {
@@ -30,7 +33,7 @@ export async function listImports({ database, table, call }: ImportTable): Promi
       TableName: table,
     })) as ListedImports;
   } catch (error) {
-    // A user who may not write can still make a dry run.
+    // Listing needs the permission to write. Without it, a dry run assumes no records.
     if (/^(?:UnknownOperation|AccessDenied)Exception$/.test((error as Error).name)) return {};
     throw error;
   }

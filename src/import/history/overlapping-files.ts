@@ -6,8 +6,9 @@ export interface Overlap {
   /** The input, and a line of it that the earlier import has too. */
   readonly location: string;
   readonly line: number;
-  /** The earlier file as its rows name it, and the path that it had if that is known. */
+  /** The id that the table has for the earlier file. */
   readonly file: string;
+  /** The path from which the earlier file was imported, if it is known. */
   readonly name: string | undefined;
 }
 
@@ -28,7 +29,10 @@ export class OverlappingFiles extends FileError {
   /** The ids of the earlier imports; empty if they cannot be replaced. */
   readonly replaceable: readonly string[];
 
-  /** `replaced` are the ids that the user has named already, and undefined if none can be. */
+  /**
+   * `replaced` has the ids that the user has already passed to `--replace-import`. It is undefined
+   * if the table cannot replace imports.
+   */
   constructor(overlaps: readonly Overlap[], replaced: readonly string[] | undefined) {
     const lines = overlaps.slice(0, LISTED_MAX).map(describe);
     if (overlaps.length > LISTED_MAX)

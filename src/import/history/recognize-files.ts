@@ -175,9 +175,10 @@ class Recognition {
     const others = inputs.filter(({ index }) => !recorded.has(index));
     if (stored === undefined) return recorded;
     this.#unrecorded = await UnrecordedFiles.among(stored, others);
-    const isOpen = (file: string) => this.#isCurrent(file) && !this.#takenFiles.has(file);
+    const mayContinue = (file: string) => this.#isCurrent(file) && !this.#takenFiles.has(file);
     const named: Match[] = [];
-    for (const input of others) named.push(...(await this.#unrecorded.matchesOf(input, isOpen)));
+    for (const input of others)
+      named.push(...(await this.#unrecorded.matchesOf(input, mayContinue)));
     return new Map([...recorded, ...chooseMatches(named)]);
   }
 

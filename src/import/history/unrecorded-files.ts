@@ -19,7 +19,7 @@ export interface UnrecordedInput {
   readonly batches: () => AsyncIterable<Batch>;
 }
 
-/** Returns what all rows of the same file have at the start of their sources. */
+/** Returns the id of the file that a row came from, given the row's hidden column `ts:source`. */
 export function fileIn(source: string): string {
   return parseSource(source)?.file ?? source;
 }
@@ -39,13 +39,19 @@ export class UnrecordedFiles {
     return new UnrecordedFiles(stored, span ? await stored.sourcesIn(span) : []);
   }
 
-  /** Returns the imports of release 0.6.0 that the input continues. `isOpen` selects their files. */
-  async matchesOf(input: UnrecordedInput, isOpen: (file: string) => boolean): Promise<Match[]> {
+  /**
+   * Returns the imports of release 0.6.0 that the input continues. `mayContinue` rules out the
+   * files that have been replaced, or that have a record by now.
+   */
+  async matchesOf(
+    input: UnrecordedInput,
+    mayContinue: (file: string) => boolean,
+  ): Promise<Match[]> {
     const named = this.#near(input).flatMap(({ source }) => parseSource(source) ?? []);
     const longest = new Map(named.sort((a, b) => a.rows - b.rows).map((each) => [each.file, each]));
     const matches: Match[] = [];
     for (const { file, rows, hash } of longest.values()) {
-      const { hashes } = isOpen(file) ? await input.head() : { hashes: [] };
+      const { hashes } = mayContinue(file) ? await input.head() : { hashes: [] };
       if (hashes[rows - 1] !== hash) continue;
       if (rows === HEAD_ROWS_MAX && !(await this.#hasEqualCount(input, file))) continue;
       const kind = rows === input.compared.rows ? 'unchanged' : 'grown';
