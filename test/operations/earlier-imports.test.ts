@@ -49,12 +49,18 @@ test.for([30, 1500])('a file of %d rows from 0.6.0', needs('history'), async (co
 });
 
 test('a corrected file from 0.6.0 is asked about, and replaced', needs('history'), async () => {
-  const again = await upgradedFrom(PREVIOUS_RELEASE, sales(30));
-  const corrected = sales(30).with(10, `${START_MS},till,-1`);
-  const refused = await again('a.csv', corrected);
-  expect(refused).toMatchObject({ status: 2, totals: '30,0' });
-  const flags = /--replace-import \w+/.exec(refused.stderr)![0].split(' ');
-  expect(await again('a.csv', corrected, ...flags)).toMatchObject({ status: 0, totals: '30,-1' });
+  const again = await upgradedFrom(PREVIOUS_RELEASE, sales(1500));
+  const corrected = (row: number) => sales(1500).with(row, `${START_MS + (row >> 1)},till,-1`);
+  // The hash that 0.6.0 has stored covers only the first of these rows.
+  for (const row of [10, 1200, 1499])
+    expect(await again('a.csv', corrected(row)), `${row}`).toMatchObject({
+      status: 2,
+      totals: '1500,0',
+    });
+  const { stderr } = await again('a.csv', corrected(1200));
+  const flags = /--replace-import \w+/.exec(stderr)![0].split(' ');
+  const replaced = await again('a.csv', corrected(1200), ...flags);
+  expect(replaced).toMatchObject({ status: 0, totals: '1500,-1' });
 });
 
 test('a file from 0.5.0', needs('history'), async () => {

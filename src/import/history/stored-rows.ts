@@ -4,9 +4,9 @@
  */
 import { SOURCE_COLUMN_NAME } from '../../base/rows/hidden-columns.ts';
 import { quotedName, quotedText } from '../../base/text/sql-quotes.ts';
-import type { BuiltRecord, ValueType } from '../../codecs/columns/api.ts';
-import { SINGLE_MEASURE } from '../infer/mapping.ts';
+import type { BuiltRecord } from '../../codecs/columns/api.ts';
 import type { ImportTable } from './import-table.ts';
+import { type NamedValue, namedValues, type RowValues, rowValues } from './row-values.ts';
 
 /** Both ends belong to it. */
 export type TimeSpan = readonly [first: bigint, last: bigint];
@@ -17,15 +17,26 @@ export interface StoredSource {
   readonly times: TimeSpan;
 }
 
+export interface StoredRow extends RowValues {
+  readonly source: string;
+}
+
+interface Column {
+  readonly name: string;
+  readonly type: string;
+}
+
 const SOURCE = quotedName(SOURCE_COLUMN_NAME);
 /** With these limits, the statement that compares rows stays short. */
 const COMPARED_VALUES_MAX = 32;
 const COMPARED_TEXT_CHARS_MAX = 200;
+const SIMILAR_ROWS_MAX = 10_000;
 
 export class StoredRows {
   readonly #table: ImportTable;
   readonly #name: string;
   readonly #hasTime: boolean;
+  #columns: Promise<readonly Column[]> | undefined;
 
   constructor(table: ImportTable, hasTime: boolean) {
     this.#table = table;
@@ -59,22 +70,35 @@ export class StoredRows {
     }));
   }
 
-  /** Counts the rows of a file whose times lie strictly within the span. */
-  async countBetween(file: string, [first, last]: TimeSpan): Promise<number> {
-    const rows = await this.#table.query(
-      `SELECT count(*) FROM ${this.#name} WHERE starts_with(${SOURCE}, ${quotedText(file)})
-        AND time > ${timeOf(first)} AND time < ${timeOf(last)}`,
-    );
-    return Number(rows[0]?.[0]);
+  /** Counts the rows of a file that have these times. */
+  async countOf(file: string, span: TimeSpan): Promise<number> {
+    const sql = `SELECT count(*) FROM ${this.#name} WHERE ${this.#isOf(file, span)}`;
+    return Number((await this.#table.query(sql))[0]?.[0]);
+  }
+
+  rowsOf(file: string, span: TimeSpan): Promise<readonly StoredRow[]> {
+    return this.#select(this.#isOf(file, span));
+  }
+
+  /** Returns imported rows that agree with one of the records wherever both have a value. */
+  async similarTo(records: readonly BuiltRecord[]): Promise<readonly StoredRow[]> {
+    const names = new Set((await this.#valueColumns()).map(({ name }) => name.toLowerCase()));
+    const conditions = records.flatMap((record) => {
+      const common = comparedValues(record).filter(({ Name }) => names.has(Name.toLowerCase()));
+      const agree = common.map((each) => `coalesce(${hasValue(each)}, true)`);
+      return common.length === 0 ? [] : `(${[this.#hasKeyOf(record), ...agree].join(' AND ')})`;
+    });
+    if (conditions.length === 0) return [];
+    return await this.#select(`${this.#hasTimeOf(records)} AND ${SOURCE} IS NOT NULL
+      AND (${conditions.join(' OR ')}) LIMIT ${SIMILAR_ROWS_MAX}`);
   }
 
   /** Returns the sources that have a row equal to one of these, each with the index of such a one. */
   async sourcesOf(records: readonly BuiltRecord[]): Promise<ReadonlyMap<string, number>> {
     const conditions = records.map((record) => this.#equalTo(record));
     const cases = conditions.map((condition, at) => `WHEN ${condition} THEN ${at}`);
-    const times = records.map(({ Time }) => timeOf(BigInt(Time)));
     const found = `SELECT ${SOURCE} AS source, CASE ${cases.join(' ')} END AS sample FROM ${this.#name}
-      ${this.#hasTime ? `WHERE time IN (${times.join(', ')})` : ''}`;
+      WHERE ${this.#hasTimeOf(records)}`;
     try {
       const rows = await this.#table.query(
         `SELECT source, min(sample) FROM (${found}) WHERE sample IS NOT NULL GROUP BY 1`,
@@ -87,27 +111,67 @@ export class StoredRows {
     }
   }
 
+  /** Returns a record of a file in the form in which the table's rows are returned. */
+  comparable(record: BuiltRecord): RowValues {
+    const texts = namedValues(record).map(({ Name, Value }) => [Name, Value] as const);
+    if (!this.#hasTime) return rowValues(0n, '', texts);
+    return rowValues(BigInt(record.Time), record.MeasureName, texts);
+  }
+
+  #isOf(file: string, [first, last]: TimeSpan): string {
+    const times = this.#hasTime ? `time BETWEEN ${timeOf(first)} AND ${timeOf(last)}` : 'true';
+    return `starts_with(${SOURCE}, ${quotedText(file)}) AND ${times}`;
+  }
+
   #equalTo(record: BuiltRecord): string {
-    const { Time, MeasureName, MeasureValueType, MeasureValue: Value = '' } = record;
-    const Type = MeasureValueType as ValueType;
-    const measures = record.MeasureValues ?? [
-      { Name: SINGLE_MEASURE + Type.toLowerCase(), Type, Value },
-    ];
-    const values = [
-      ...record.Dimensions.map((dimension) => ({ ...dimension, Type: 'VARCHAR' as const })),
-      ...measures.slice(0, COMPARED_VALUES_MAX),
-    ];
-    const key = [`time = ${timeOf(BigInt(Time))}`, `measure_name = ${quotedText(MeasureName)}`];
-    return [...(this.#hasTime ? key : ['true']), ...values.map(hasValue)].join(' AND ');
+    return [this.#hasKeyOf(record), ...comparedValues(record).map(hasValue)].join(' AND ');
+  }
+
+  #hasKeyOf({ Time, MeasureName }: BuiltRecord): string {
+    if (!this.#hasTime) return 'true';
+    return `time = ${timeOf(BigInt(Time))} AND measure_name = ${quotedText(MeasureName)}`;
+  }
+
+  #hasTimeOf(records: readonly BuiltRecord[]): string {
+    const times = records.map(({ Time }) => timeOf(BigInt(Time)));
+    return this.#hasTime ? `time IN (${times.join(', ')})` : 'true';
+  }
+
+  /** Resolves with the table's dimensions and measures. */
+  #valueColumns(): Promise<readonly Column[]> {
+    this.#columns ??= this.#table
+      .query(`DESCRIBE ${this.#name}`)
+      .then((rows) =>
+        rows
+          .filter(([, , kind]) => kind !== 'TIMESTAMP' && kind !== 'MEASURE_NAME')
+          .map(([name, type]) => ({ name: name!, type: type! })),
+      );
+    return this.#columns;
+  }
+
+  /** Without a time column, all rows have the time 0 and an empty measure name. */
+  async #select(condition: string): Promise<readonly StoredRow[]> {
+    const columns = await this.#valueColumns();
+    const selected = columns.map(({ name, type }) =>
+      type === 'timestamp' ? `to_nanoseconds(${quotedName(name)})` : quotedName(name),
+    );
+    const key = this.#hasTime ? 'to_nanoseconds(time), measure_name' : "0, ''";
+    const rows = await this.#table.query(
+      `SELECT ${[SOURCE, key, ...selected].join(', ')} FROM ${this.#name} WHERE ${condition}`,
+    );
+    return rows.map(([source, time, measureName, ...cells]) => {
+      const texts = columns.map(({ name }, at) => [name, cells[at]] as const);
+      return { source: source ?? '', ...rowValues(BigInt(time!), measureName ?? '', texts) };
+    });
   }
 }
 
+function comparedValues(record: BuiltRecord): readonly NamedValue[] {
+  return namedValues(record).slice(0, record.Dimensions.length + COMPARED_VALUES_MAX);
+}
+
 /** The column may have another type than the value, so both are converted. */
-function hasValue({
-  Name,
-  Type,
-  Value,
-}: NonNullable<BuiltRecord['MeasureValues']>[number]): string {
+function hasValue({ Name, Type, Value }: NamedValue): string {
   const text = `CAST(${quotedName(Name)} AS varchar)`;
   if (Type === 'TIMESTAMP') return `${text} = CAST(${timeOf(BigInt(Value))} AS varchar)`;
   if (Type === 'DOUBLE')

@@ -4,11 +4,12 @@
  * any imported file.
  */
 import { larger, smaller } from '../../base/numbers/arithmetic.ts';
-import { ColumnReader } from '../../codecs/columns/api.ts';
 import type { Batch } from '../send/batch.ts';
 import type { ComparedFile } from './compare-file.ts';
 import type { Match } from './continuations.ts';
 import { type FileHead, HEAD_ROWS_MAX, parseSource } from './named-origins.ts';
+import { restates } from './row-values.ts';
+import { hasStoredRows } from './stored-file.ts';
 import type { StoredRows, StoredSource, TimeSpan } from './stored-rows.ts';
 
 export interface UnrecordedInput {
@@ -18,6 +19,12 @@ export interface UnrecordedInput {
   /** Reads the file again. */
   readonly batches: () => AsyncIterable<Batch>;
 }
+
+/**
+ * Two columns of different files may have equal values by chance, such as zeros. So a renamed or
+ * added column is assumed only if this many sample rows with different values fit.
+ */
+const RESTATED_SAMPLES_MIN = 3;
 
 /** Returns the id of the file that a row came from, given the row's hidden column `ts:source`. */
 export function fileIn(source: string): string {
@@ -53,7 +60,7 @@ export class UnrecordedFiles {
     for (const { file, rows, hash } of longest.values()) {
       const { hashes } = mayContinue(file) ? await input.head() : { hashes: [] };
       if (hashes[rows - 1] !== hash) continue;
-      if (rows === HEAD_ROWS_MAX && !(await this.#hasEqualCount(input, file))) continue;
+      if (rows === HEAD_ROWS_MAX && !(await this.#hasAllRowsOf(input, file))) continue;
       const kind = rows === input.compared.rows ? 'unchanged' : 'grown';
       matches.push({ input: input.index, file, rows, kind, hasSameName: false });
     }
@@ -73,7 +80,26 @@ export class UnrecordedFiles {
     if (this.#near(input).length === 0) return new Map();
     const { sampleRows } = input.compared;
     const found = await this.#stored.sourcesOf(sampleRows.map(({ record }) => record));
-    return new Map([...found].map(([source, at]) => [fileIn(source), sampleRows[at]!.line]));
+    return new Map([
+      ...(await this.#restatedBy(input)),
+      ...[...found].map(([source, at]) => [fileIn(source), sampleRows[at]!.line] as const),
+    ]);
+  }
+
+  /** Like sharedBy(), for files of which the input is an export with added or renamed columns. */
+  async #restatedBy({ compared: { sampleRows } }: UnrecordedInput) {
+    const similar = await this.#stored.similarTo(sampleRows.map(({ record }) => record));
+    const lines = new Map<string, Map<string, number>>();
+    for (const { record, line } of sampleRows) {
+      const row = this.#stored.comparable(record);
+      for (const { source, values } of similar.filter((stored) => restates(row, stored))) {
+        const byValues = lines.get(fileIn(source)) ?? new Map<string, number>();
+        lines.set(fileIn(source), byValues.set(JSON.stringify([...values.values()]), line));
+      }
+    }
+    return [...lines]
+      .filter(([, { size }]) => size >= Math.min(RESTATED_SAMPLES_MIN, sampleRows.length))
+      .map(([file, byValues]) => [file, Math.min(...byValues.values())] as const);
   }
 
   #near(input: UnrecordedInput): readonly StoredSource[] {
@@ -83,26 +109,11 @@ export class UnrecordedFiles {
       : [];
   }
 
-  /**
-   * The hash in a source covers only the start of a long file. If a later line has been added or
-   * removed, the following rows have other line numbers, and would be stored a second time. So the
-   * file and the table must have equally many rows between the first and the last stored time.
-   */
-  async #hasEqualCount(input: UnrecordedInput, file: string): Promise<boolean> {
+  /** The hash in a source covers only the start of a long file, so the rest is compared row by row. */
+  #hasAllRowsOf(input: UnrecordedInput, file: string): Promise<boolean> {
     const own = this.sources.filter(({ source }) => source.startsWith(file));
-    const [first, last] = spanOf(own.flatMap(({ times }) => times))!;
-    if (first === last) return true;
-    let count = 0;
-    for await (const { columns } of input.batches()) {
-      for (const { bytes } of columns) {
-        const { view, timesAt, rows } = await ColumnReader.open(bytes);
-        for (let row = 0; row < rows; row++) {
-          const time = view.getBigInt64(timesAt + 8 * row, true);
-          if (first < time && time < last) count++;
-        }
-      }
-    }
-    return count === (await this.#stored.countBetween(file, [first, last]));
+    const span = spanOf(own.flatMap(({ times }) => times))!;
+    return hasStoredRows(input.batches(), { stored: this.#stored, file, span });
   }
 }
 

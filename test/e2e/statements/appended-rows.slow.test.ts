@@ -234,14 +234,18 @@ describe('a copy keeps the order of arrival', () => {
 });
 
 describe('an import', () => {
-  /** Replaces the folder's files, whose rows are `second,value`, and imports it. */
+  /**
+   * Replaces the folder's files, whose rows are `second,value`, and imports it. The names of other
+   * columns than `v` may come first, as in `v,w: 0,1,2`.
+   */
   async function importOf(table: string, contents: Record<string, string>, ...flags: string[]) {
     const folder = join(files, table);
     rmSync(folder, { recursive: true, force: true });
-    for (const [name, rows] of Object.entries(contents)) {
+    for (const [name, text] of Object.entries(contents)) {
+      const [rows = '', names = 'v'] = text.split(': ').reverse();
       const lines = rows.split(' ').map((row) => `web,2026-01-05T09:00:0${row.replace(',', 'Z,')}`);
       mkdirSync(dirname(join(folder, name)), { recursive: true });
-      writeFileSync(join(folder, name), `host,time,v\n${lines.join('\n')}\n`);
+      writeFileSync(join(folder, name), `host,time,${names}\n${lines.join('\n')}\n`);
     }
     return await runCommand([
       ...['import', folder, '--table', `db.${table}`, '--create', '--append-only'],
@@ -283,6 +287,24 @@ describe('an import', () => {
     expect(await valuesOf('alike')).toBe('1 2 0');
     expect(await imported('alike', other, '--as-new')).toBe('1 1 2 3 0 0');
     expect(await imported('alike', other)).toBe('1 1 2 3 0 0');
+  });
+
+  test.for([
+    ['added', 'v,w: 0,1,7 1,2,7 2,3,8 3,4,8'],
+    ['renamed', 'w: 0,1 1,2 2,3'],
+  ] as const)('asks about another export of a file, with a column %s', async ([table, rows]) => {
+    await imported(table, { 'a.csv': '0,1 1,2 2,3' });
+    const refused = await importOf(table, { 'b.csv': rows });
+    expect(refused.code).toBe(2);
+    const flags = /--replace-import \w+/.exec(refused.stderr)![0].split(' ');
+    expect(await importOf(table, { 'b.csv': rows }, ...flags)).toMatchObject({ code: 0 });
+    expect(await run(`SELECT count(*) - count(w) FROM db.${table}`)).toBe('0');
+  });
+
+  test('does not take another column for a renamed one because both have zeros', async () => {
+    await imported('zeros', { 'rain.csv': '0,0 1,0 2,0 3,5' });
+    await imported('zeros', { 'snow.csv': 'w: 0,0 1,0 2,0 3,2' });
+    expect(await run('SELECT count(v), count(w) FROM db.zeros')).toBe('4,4');
   });
 
   test('replaces a corrected file, and its undo brings the earlier rows back', async () => {

@@ -1,0 +1,55 @@
+/** Puts a row of a file and a row of a table into one form, in which their values can be compared. */
+import type { BuiltRecord, ValueType } from '../../codecs/columns/api.ts';
+import { SINGLE_MEASURE } from '../infer/mapping.ts';
+
+export interface RowValues {
+  readonly time: bigint;
+  readonly measureName: string;
+  /** The dimensions and measures that are not NULL, by the lowercase names of their columns. */
+  readonly values: ReadonlyMap<string, string>;
+}
+
+export type NamedValue = NonNullable<BuiltRecord['MeasureValues']>[number];
+
+/** Longer integers would lose digits in a double. */
+const LONG_INTEGER = /^-?\d{16,}$/;
+
+/** Returns the dimensions and measures of a record under the names of the table's columns. */
+export function namedValues(record: BuiltRecord): readonly NamedValue[] {
+  const { MeasureValueType, MeasureValue: Value = '' } = record;
+  const Type = MeasureValueType as ValueType;
+  return [
+    ...record.Dimensions.map((dimension) => ({ ...dimension, Type: 'VARCHAR' as const })),
+    ...(record.MeasureValues ?? [{ Name: SINGLE_MEASURE + Type.toLowerCase(), Type, Value }]),
+  ];
+}
+
+/** Numbers get one spelling, because a column may have another type than the file's values. */
+export function rowValues(
+  time: bigint,
+  measureName: string,
+  texts: readonly (readonly [name: string, text: string | null | undefined])[],
+): RowValues {
+  const values = new Map<string, string>();
+  for (const [name, text] of texts) {
+    if (!text) continue;
+    const isText = Number.isNaN(Number(text)) || LONG_INTEGER.test(text);
+    values.set(name.toLowerCase(), isText ? text : String(Number(text)));
+  }
+  return { time, measureName, values };
+}
+
+/**
+ * Whether `row` has everything that `stored` has, although its file has further columns or other
+ * names for some. At least one column must have kept its name.
+ */
+export function restates(row: RowValues, stored: RowValues): boolean {
+  if (row.time !== stored.time || row.measureName !== stored.measureName) return false;
+  const added = [...row.values].flatMap(([name, text]) => (stored.values.has(name) ? [] : text));
+  return (
+    added.length < row.values.size &&
+    [...stored.values].every(([name, text]) =>
+      row.values.has(name) ? row.values.get(name) === text : added.includes(text),
+    )
+  );
+}
