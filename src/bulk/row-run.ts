@@ -75,17 +75,18 @@ export class RowRun {
     const bytes = blockBytesOf(reader);
     const contents = blockContents(new Uint8Array(this.memory, this.#end, bytes), rows);
     const { seriesIds, ordinals } = contents;
-    seriesIds.fill(NO_SERIES).set(batch.seriesIds.subarray(from, until), from);
+    for (let row = 0; row < rows; row++)
+      seriesIds[row] = row >= from && row < until ? batch.seriesIds[row]! : NO_SERIES;
     const found = extentOf(reader, seriesIds);
     if (found === undefined) return;
     for (let row = from; row < until; row++) ordinals[row] = batch.firstOrdinal + row;
     contents.batch.set(reader.bytes.subarray(0, HEADER_BYTES));
     contents.batch.set([1, 0], SERIES_COUNT_AT);
-    contents.batch.fill(0, HEADER_BYTES, HEADER_BYTES + DICTIONARY_BYTES + 2 * rows);
-    contents.batch.set(
-      reader.bytes.subarray(reader.timesAt),
-      HEADER_BYTES + DICTIONARY_BYTES + 2 * rows,
-    );
+    const timesAt = HEADER_BYTES + DICTIONARY_BYTES + 2 * rows;
+    // Unlike the methods of typed arrays, these do not write shared memory byte by byte.
+    Buffer.from(this.memory, contents.batch.byteOffset, contents.batch.length)
+      .fill(0, HEADER_BYTES, timesAt)
+      .fill(reader.bytes.subarray(reader.timesAt), timesAt);
     const { count, ...times } = found;
     const place = { holder: this.memory, offset: this.#end, bytes };
     this.blocks.push({ ...place, ...times, rows, columnIds, appended });

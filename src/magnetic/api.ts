@@ -82,7 +82,7 @@ export {
   type WritePlan,
   writeParquet,
 } from './format/write-object.ts';
-export { canWritePages, type PagedColumn, writePages } from './format/write-pages.ts';
+export { canWritePages, encodePages, moveToFile, type PagedColumn } from './format/write-pages.ts';
 export type { Handover } from './handed-files.ts';
 export { MagneticStore, type MagneticStoreOptions } from './magnetic-store.ts';
 export { type MagneticMetrics, type MagneticUsage, magneticMetrics } from './metrics.ts';

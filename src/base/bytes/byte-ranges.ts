@@ -81,7 +81,10 @@ export function isSame(kept: KeptBytes, view: DataView, at: number): boolean {
 /** Longer ranges are copied faster by the runtime, despite the views that it needs. */
 const LOOP_BYTES_MAX = 256;
 
-/** The ranges must not overlap. */
+/**
+ * The ranges must not overlap. Hot callers keep them away from the end of the target. V8 13 can
+ * mistake a write there for one out of bounds, and then never optimizes it again for any caller.
+ */
 export function copyBytes(
   source: DataView,
   from: number,

@@ -6,10 +6,14 @@
  *
  * An interrupted import resumes where it stopped (import-state.ts).
  */
+
 import { resolve } from 'node:path';
 import type { TimestreamWriteClient } from '@aws-sdk/client-timestream-write';
+import { sumOf } from '../../base/numbers/arithmetic.ts';
 import { TableKind } from '../../catalog/api.ts';
+import { isLoopback } from '../../host/config/config.ts';
 import { randomId } from '../../host/random-id.ts';
+import { giveWayAsProcess } from '../../host/threads/thread-priority.ts';
 import { type IgnoredInput, withFormerNames } from '../../import/api.ts';
 import { type SourceFile, type SourceHints, withFileNames } from '../../import/send/api.ts';
 import {
@@ -57,6 +61,8 @@ import {
 import { openUnloaded } from './unloaded-directory.ts';
 
 const LOAD_ID_LENGTH = 12;
+/** An import of fewer bytes is over before it could disturb anything. */
+const LONG_IMPORT_BYTES = 64 * 1024 * 1024;
 
 export async function importFiles(paths: readonly string[], flags: ImportFlags): Promise<void> {
   const server = findServer(flags, 'WRITE');
@@ -80,6 +86,10 @@ export async function storeFiles(
   const { paths: found, manifest } = findExported(inputs, paths);
   const target = targetOf(flags, manifest);
   const opened = await openAll(inputs, found, flags, manifest);
+  giveWayTo(
+    server,
+    sumOf(opened, ({ bytes }) => bytes),
+  );
   const client = writeClient(server);
   const clients = { write: client, query: queryClient(findServer(flags, 'QUERY')) };
   const table = server.url === 'aws' ? undefined : importTable(target, clients);
@@ -295,4 +305,10 @@ async function filesOfDirectory(
   if (opened.length > 0) return opened;
   printIgnored(ignored);
   throw usage(`${directory} has no files with rows, such as .csv, .json or .parquet`);
+}
+
+/** A long import would take the processors from the live requests of a server on this machine. */
+function giveWayTo({ url }: ServerAddress, bytes: number): void {
+  const host = URL.canParse(url) ? new URL(url).hostname.replace(/^\[|]$/g, '') : '';
+  if (bytes >= LONG_IMPORT_BYTES && isLoopback(host)) giveWayAsProcess();
 }

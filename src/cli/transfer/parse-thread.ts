@@ -1,6 +1,7 @@
 /** The entry point of a thread that surveys and converts blocks of CSV files for an import. */
 import { parentPort } from 'node:worker_threads';
 import { assertDefined } from '../../base/assert.ts';
+import { freeBytes } from '../../host/memory/garbage-collection.ts';
 import { movable, post } from '../../host/threads/thread-messages.ts';
 import {
   type Block,
@@ -23,11 +24,10 @@ let current: ParseRequest['format'];
 port.on('message', async (request: ParseRequest) => {
   const format = assertDefined(request.format ?? current, 'a format');
   current = format;
-  if (!('mapping' in format)) return post(port, await parsers.tally(format, request.block));
-  const parsed = await parsers.parse(format, request.block);
-  post(
-    port,
-    parsed,
-    parsed?.columns.flatMap(({ bytes, ids }) => [movable(bytes), movable(ids)]),
-  );
+  if ('mapping' in format) {
+    const parsed = await parsers.parse(format, request.block);
+    const memory = parsed?.columns.flatMap(({ bytes, ids }) => [movable(bytes), movable(ids)]);
+    post(port, parsed, memory);
+  } else post(port, await parsers.tally(format, request.block));
+  freeBytes(request.block.bytes);
 });

@@ -5,7 +5,7 @@
 import { availableParallelism } from 'node:os';
 import { Worker } from 'node:worker_threads';
 import { tuneForBuffers } from '../../host/memory/heap-tuning.ts';
-import { post } from '../../host/threads/thread-messages.ts';
+import { movableCopy, post } from '../../host/threads/thread-messages.ts';
 import {
   type Block,
   type BlockFormat,
@@ -87,9 +87,13 @@ class ParseThread {
 
   run<Result>(format: BlockFormat | TallyFormat, block: Block): Promise<Result> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
-    const request: ParseRequest = { format: format === this.#format ? undefined : format, block };
+    const bytes = movableCopy([block.bytes]);
+    const request: ParseRequest = {
+      format: format === this.#format ? undefined : format,
+      block: { ...block, bytes },
+    };
     this.#format = format;
-    post(this.#worker, request);
+    post(this.#worker, request, [bytes]);
     return new Promise((resolve, reject) => this.#pending.push({ resolve, reject }));
   }
 

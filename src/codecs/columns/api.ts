@@ -9,13 +9,14 @@ export {
   type ValueType,
 } from './column-format.ts';
 export { type BatchColumn, ColumnReader, recordsOf } from './column-reader.ts';
-export { ColumnWriter, EncodedSeries } from './column-writer.ts';
+export { ColumnWriter } from './column-writer.ts';
 export { CsvColumns, type ValueField } from './csv-columns.ts';
 export {
+  batchPieces,
   bitmapOf,
   type DenseColumn,
   encodeBatch,
   encodeColumn,
-  SeriesList,
 } from './encode-vectors.ts';
+export { EncodedSeries, SeriesList } from './series-list.ts';
 export type { ValueColumn } from './value-column.ts';

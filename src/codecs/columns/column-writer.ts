@@ -8,11 +8,11 @@
  *   writer.endRow(series, id);                      unless the row is abandoned
  */
 
+import { bytesOf } from '../../base/bytes/bytes.ts';
 import {
   COLUMN_BATCH_COLUMNS_MAX,
   COLUMN_BATCH_NAME_BYTES_MAX,
   COLUMN_BATCH_ROWS_MAX,
-  COLUMN_BATCH_SERIES_BYTES_MAX,
 } from '../../base/limits/batch-load.ts';
 import {
   ATTRIBUTES_PER_TABLE_MAX,
@@ -27,6 +27,7 @@ import {
   UNNAMED,
   type ValueType,
 } from './column-format.ts';
+import { EncodedSeries, SeriesList } from './series-list.ts';
 import { ByteOutput, ValueColumn } from './value-column.ts';
 
 /** With one more row and all bitmaps, a batch of this size still fits in a request of 5 MB. */
@@ -35,26 +36,6 @@ const BATCHES_HELD_MAX = 8;
 const HEADER_BYTES = 7;
 
 type Dimensions = BuiltRecord['Dimensions'];
-
-/** A measure name with dimensions. All rows of a series should share one object. */
-export class EncodedSeries {
-  /** Undefined if the series is too large to be sent. */
-  readonly bytes: Uint8Array | undefined;
-  /** The series dictionary that it was last added to, and its index there. */
-  dictionary: object | undefined = undefined;
-  index = 0;
-
-  constructor(measureName: string, dimensions: Dimensions) {
-    const strings = [measureName];
-    for (const { Name, Value } of dimensions) strings.push(Name, Value);
-    const chars = strings.reduce((sum, { length }) => sum + 2 + length, 0);
-    if (chars > COLUMN_BATCH_SERIES_BYTES_MAX) return;
-    const output = new ByteOutput(3 * chars);
-    for (const each of strings) output.string(each);
-    const { written } = output;
-    if (written.length <= COLUMN_BATCH_SERIES_BYTES_MAX) this.bytes = written.slice();
-  }
-}
 
 export class ColumnWriter {
   readonly time = new ValueColumn('time', 'TIMESTAMP');
@@ -65,10 +46,12 @@ export class ColumnWriter {
   /** The columns of the current row. Only the first `#width` entries count. */
   readonly #row: ValueColumn[] = [];
   #width = 0;
-  #series: Uint8Array[] = [];
-  readonly #seriesIndexes: number[] = [];
-  readonly #ids: number[] = [];
+  readonly #series = new SeriesList();
+  readonly #seriesIndexes = new Uint16Array(COLUMN_BATCH_ROWS_MAX);
+  readonly #ids = new Int32Array(COLUMN_BATCH_ROWS_MAX);
+  #rows = 0;
   #usedColumns = 0;
+  /** The size of the batch without its series. */
   #bytes = HEADER_BYTES;
   #batches: ColumnBatch[] = [];
 
@@ -122,13 +105,9 @@ export class ColumnWriter {
   endRow(series: EncodedSeries, id: number): string | undefined {
     const error = this.#rowError(series);
     if (error !== undefined) return error;
-    if (series.dictionary !== this.#series) {
-      series.dictionary = this.#series;
-      series.index = this.#series.push(series.bytes!) - 1;
-      this.#bytes += 2 + series.bytes!.length;
-    }
-    const row = this.#ids.push(id) - 1;
-    this.#seriesIndexes.push(series.index);
+    const row = this.#rows++;
+    this.#ids[row] = id;
+    this.#seriesIndexes[row] = this.#series.indexOf(series);
     let bytes = this.#bytes + 2 + this.time.commit(row);
     for (let at = 0; at < this.#width; at++) {
       const column = this.#row[at]!;
@@ -138,7 +117,8 @@ export class ColumnWriter {
     this.#bytes = bytes;
     this.#hasEmptyRow ||= this.keepsEmpty && this.#width === 0;
     const isWide = this.#usedColumns > COLUMN_BATCH_COLUMNS_MAX - ATTRIBUTES_PER_TABLE_MAX;
-    if (isWide || bytes > BATCH_BYTES || row + 1 === COLUMN_BATCH_ROWS_MAX) this.#closeBatch();
+    const isLong = bytes + this.#series.size > BATCH_BYTES;
+    if (isWide || isLong || row + 1 === COLUMN_BATCH_ROWS_MAX) this.#closeBatch();
     return undefined;
   }
 
@@ -159,14 +139,14 @@ export class ColumnWriter {
 
   /** Returns the rows that were added since the last call. */
   take(): ColumnBatch[] {
-    if (this.#ids.length > 0) this.#closeBatch();
+    if (this.#rows > 0) this.#closeBatch();
     const batches = this.#batches;
     this.#batches = [];
     return batches;
   }
 
-  #rowError({ bytes }: EncodedSeries): string | undefined {
-    if (bytes === undefined) {
+  #rowError(series: EncodedSeries): string | undefined {
+    if (series.isTooLarge) {
       return `The dimensions and the measure name take more than ${LABEL_BYTES_MAX} bytes.`;
     }
     if (this.#width > ATTRIBUTES_PER_TABLE_MAX) {
@@ -184,23 +164,23 @@ export class ColumnWriter {
   }
 
   #closeBatch(): void {
-    const rows = this.#ids.length;
-    const output = new ByteOutput(this.#bytes + this.#usedColumns * Math.ceil(rows / 8));
+    const rows = this.#rows;
+    const bitmapBytes = this.#usedColumns * Math.ceil(rows / 8);
+    const output = new ByteOutput(this.#bytes + this.#series.size + bitmapBytes);
     const isNewer = this.#hasEmptyRow || this.#columns.some((column) => column.version > 1);
     const version = isNewer ? COLUMN_FORMAT_VERSION : 1;
     this.#hasEmptyRow = false;
     output.u8(version);
     output.u16(rows);
-    output.u16(this.#series.length);
+    output.u16(this.#series.count);
     output.u16(this.#usedColumns);
-    for (const series of this.#series) output.sized(series);
-    for (const index of this.#seriesIndexes) output.u16(index);
+    output.raw(this.#series.bytes);
+    output.raw(bytesOf(this.#seriesIndexes.subarray(0, rows)));
     this.time.writeValuesTo(output);
     for (const column of this.#columns) if (column.count > 0) column.writeTo(output, rows, version);
-    this.#batches.push({ bytes: output.written, ids: new Int32Array(this.#ids) });
-    this.#series = [];
-    this.#seriesIndexes.length = 0;
-    this.#ids.length = 0;
+    this.#batches.push({ bytes: output.written, ids: this.#ids.slice(0, rows) });
+    this.#series.clear();
+    this.#rows = 0;
     this.#usedColumns = 0;
     this.#bytes = HEADER_BYTES;
   }

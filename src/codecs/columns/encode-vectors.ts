@@ -3,13 +3,14 @@
  * already. The caller keeps the batch within the limits of the format.
  */
 
-import { joined } from '../../base/bytes/bytes.ts';
+import { bytesOf, joined } from '../../base/bytes/bytes.ts';
 import {
   COLUMN_FORMAT_VERSION,
   COLUMN_TYPES,
   VALUE_BYTES,
   type ValueType,
 } from './column-format.ts';
+import type { SeriesList } from './series-list.ts';
 import { ByteOutput } from './value-column.ts';
 
 /** A column with one cell for each row. */
@@ -24,85 +25,29 @@ export interface DenseColumn {
   readonly textOf?: ((code: number) => string | Uint8Array) | undefined;
 }
 
-const ASCII_MAX = 0x7f;
-const encoder = new TextEncoder();
-
-/** Builds the series dictionary of a batch. It may list a series more than once. */
-export class SeriesList {
-  /** Stands for this list in an EncodedSeries, which then does not keep its memory. */
-  readonly token = {};
-  count = 0;
-  /** The size of the complete series. */
-  size = 0;
-  #bytes = new Uint8Array(1024);
-  #end = 2;
-
-  get bytes(): Uint8Array {
-    return this.#bytes.subarray(0, this.size);
-  }
-
-  /** The size of the strings that have been added to the current series. */
-  get openBytes(): number {
-    return this.#end - this.size - 2;
-  }
-
-  /** Adds the measure name, or the name or the value of a dimension, to the current series. */
-  addText(text: string): void {
-    const bytes = this.#reserve(2 + 3 * text.length);
-    const start = this.#end + 2;
-    let length = 0;
-    while (length < text.length && text.charCodeAt(length) <= ASCII_MAX)
-      bytes[start + length] = text.charCodeAt(length++);
-    if (length < text.length) length = encoder.encodeInto(text, bytes.subarray(start)).written;
-    this.#setLength(this.#end, length);
-    this.#end = start + length;
-  }
-
-  /** Completes the current series, and returns its index. */
-  close(): number {
-    this.#setLength(this.size, this.openBytes);
-    this.size = this.#end;
-    this.#end += 2;
-    return this.count++;
-  }
-
-  /** Adds a whole series, given as the bytes of an EncodedSeries, and returns its index. */
-  add(series: Uint8Array): number {
-    this.#reserve(series.length).set(series, this.#end);
-    this.#end += series.length;
-    return this.close();
-  }
-
-  #setLength(at: number, length: number): void {
-    this.#bytes[at] = length;
-    this.#bytes[at + 1] = length >>> 8;
-  }
-
-  #reserve(more: number): Uint8Array {
-    if (this.#end + more > this.#bytes.length) {
-      const larger = new Uint8Array(2 * (this.#end + more));
-      larger.set(this.#bytes);
-      this.#bytes = larger;
-    }
-    return this.#bytes;
-  }
+export interface BatchParts {
+  readonly series: SeriesList;
+  readonly seriesIndexes: Uint16Array;
+  /** The halves of each row's time. */
+  readonly times: Int32Array;
+  /** Results of encodeColumn(). */
+  readonly columns: readonly (readonly Uint8Array[])[];
 }
 
-/** `columns` are results of encodeColumn(), and `times` has the halves of each row's time. */
-export function encodeBatch(
-  parts: {
-    readonly series: SeriesList;
-    readonly seriesIndexes: Uint16Array;
-    readonly times: Int32Array;
-    readonly columns: readonly (readonly Uint8Array[])[];
-  },
+export function encodeBatch(parts: BatchParts, version?: number): Uint8Array<ArrayBuffer> {
+  return joined(batchPieces(parts, version));
+}
+
+/** Returns the bytes of the batch in pieces, which refer to the memory of its parts. */
+export function batchPieces(
+  parts: BatchParts,
   version = COLUMN_FORMAT_VERSION,
-): Uint8Array<ArrayBuffer> {
+): readonly Uint8Array[] {
   const { series, seriesIndexes, times } = parts;
   const columns = parts.columns.filter(({ length }) => length > 0);
   const counts = Uint16Array.of(seriesIndexes.length, series.count, columns.length);
   const head = [Uint8Array.of(version), bytesOf(counts), series.bytes];
-  return joined([...head, bytesOf(seriesIndexes), bytesOf(times), ...columns.flat()]);
+  return [...head, bytesOf(seriesIndexes), bytesOf(times), ...columns.flat()];
 }
 
 /**
@@ -176,9 +121,4 @@ function presentCells(cells: Int32Array, hasValue: Uint8Array): Int32Array {
     present[end++] = cells[2 * row + 1]!;
   }
   return present.subarray(0, end);
-}
-
-/** Typed arrays are little-endian on all supported platforms. */
-function bytesOf({ buffer, byteOffset, byteLength }: ArrayBufferView): Uint8Array {
-  return new Uint8Array(buffer, byteOffset, byteLength);
 }

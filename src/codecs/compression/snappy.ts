@@ -53,7 +53,10 @@ export function advanceSnappy(state: SnappyState, until: number): boolean {
         at += bytes;
       }
       if (size <= 0 || size > input.length - at || size > length - written) return false;
-      copyBytes(source, at, target, written, size);
+      // Near an end, copyBytes() would lose its optimized code.
+      if (2 * size > Math.min(input.length - at, length - written))
+        output.set(input.subarray(at, at + size), written);
+      else copyBytes(source, at, target, written, size);
       at += size;
       written += size;
       continue;

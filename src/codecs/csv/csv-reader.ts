@@ -58,7 +58,7 @@ const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 export class CsvReader {
   /** Holds the fields of the row until the next call of `add` or `next`. */
-  bytes = new Uint8Array(128 * 1024);
+  bytes: Uint8Array;
   starts = new Int32Array(64);
   /** A field's end is less than its start if the field is the null marker. */
   ends = new Int32Array(64);
@@ -98,8 +98,12 @@ export class CsvReader {
   /** The indexes of the fields with escapes. Quoted fields are stored as bitwise complements. */
   readonly #escaped: number[] = [];
 
-  /** `linesBefore` is the number of preceding lines, if reading starts in the middle of a file. */
-  constructor(format: CsvFormat, linesBefore = 0) {
+  /**
+   * `linesBefore` is the number of preceding lines, if reading starts in the middle of a file.
+   * `memory` may be the `bytes` of a reader that is no longer used.
+   */
+  constructor(format: CsvFormat, linesBefore = 0, memory: Uint8Array = new Uint8Array(128 * 1024)) {
+    this.bytes = memory;
     this.#separator = encoder.encode(format.separator);
     this.#quote = encoder.encode(format.quote ?? '');
     this.#escape = encoder.encode(format.escape ?? '');

@@ -7,7 +7,7 @@
  */
 export { BloomFilter, mayContain } from './bloom-filter.ts';
 export { type DecodedChunk, decodeChunk, ROW_BYTES, type RowRange } from './column-chunk.ts';
-export { encodeChunk } from './encode-chunk.ts';
+export { encodeChunk, type LostTrials } from './encode-chunk.ts';
 export { encodeRuns, type TextRuns } from './encode-runs.ts';
 export { FOOTER_END_BYTES, footerBytesOf, readTail, type Tail, tailIn } from './file-tail.ts';
 export {

@@ -15,7 +15,7 @@ import { writeRleBitPackedHybrid } from 'hyparquet-writer/src/encoding.js';
 import { sumOf } from '../../base/numbers/arithmetic.ts';
 import { type Encoding, joinPages, type Page } from './join-pages.ts';
 import { boundsOf, type Dictionary, dictionaryOf, type NumberType } from './number-values.ts';
-import { packDeltas, packPlain, packPlanes } from './pack-numbers.ts';
+import { packDeltas, packIndexes, packPlain, packPlanes } from './pack-numbers.ts';
 import type { Compress } from './zstd.ts';
 
 /** The rows of each data page but the last of its chunk, including NULLs. */
@@ -34,6 +34,9 @@ const ROWS_PER_ENTRY_MIN = 5;
 const ENTRIES_MAX = 0xffff;
 /** The rows of a chunk for each page that is tried in all encodings. */
 const ROWS_PER_SAMPLE = 65_536;
+/** An encoding that takes this much more space than a dictionary is not tried on the next chunks. */
+const CLEAR_LOSS_FACTOR = 1.2;
+const SKIPPED_CHUNKS = 7;
 /** Doubles take a tenth more space at level 3, and hardly less at higher levels than this. */
 const DOUBLES_LEVEL = 5;
 const LEVEL = 3;
@@ -72,7 +75,15 @@ interface Candidate {
   readonly pack: (out: ByteWriter, page: PageRows) => readonly number[] | undefined;
 }
 
-export function encodeChunk(column: NumberColumn, compress: Compress): EncodedChunk {
+/** For each encoding of a column that has lost a trial clearly, the chunks for which it is not tried. */
+export type LostTrials = Map<Encoding, number>;
+
+/** The consecutive chunks of a column should share `lost`. */
+export function encodeChunk(
+  column: NumberColumn,
+  compress: Compress,
+  lost: LostTrials = new Map(),
+): EncodedChunk {
   const { type, hasValue } = column;
   const { values, pages } = presentValues(column);
   const rows = hasValue.length;
@@ -83,7 +94,10 @@ export function encodeChunk(column: NumberColumn, compress: Compress): EncodedCh
     // A constant needs no trial.
     ...(dictionary?.entries.length === 2 ? [] : directCandidates(type, values)),
   ];
-  const { candidate, sampled } = smallestOf(candidates, pages, compress);
+  const { candidate, sampled } = smallestOf(worthTrying(candidates, lost), pages, {
+    compress,
+    lost,
+  });
   const encoded = pages.map((page) => sampled.get(page) ?? encodePage(candidate, page, compress));
   const { bytes, ...stored } = joinPages(candidate, encoded);
   const statistics = {
@@ -155,14 +169,18 @@ function dictionaryCandidates({ entries, indexes }: Dictionary, compress: Compre
     dictionary,
     pack(out, { from, until }) {
       out.appendUint8(width);
-      writeRleBitPackedHybrid(out, indexes.subarray(from, until) as never, width);
+      packIndexes(out, indexes.subarray(from, until), width);
       return undefined;
     },
   }));
 }
 
 /** Returns the candidate whose chunk is estimated to be the smallest, with the pages of its trial. */
-function smallestOf(candidates: readonly Candidate[], pages: PageRows[], compress: Compress) {
+function smallestOf(
+  candidates: readonly Candidate[],
+  pages: PageRows[],
+  { compress, lost }: { readonly compress: Compress; readonly lost: LostTrials },
+) {
   const valuesOf = ({ from, until }: PageRows): number => until - from;
   // The fullest page of each stretch, because a column may be NULL in most series.
   const stretch = ROWS_PER_SAMPLE / PAGE_ROWS;
@@ -183,7 +201,22 @@ function smallestOf(candidates: readonly Candidate[], pages: PageRows[], compres
       : bytes;
     return { candidate, sampled, cost };
   });
-  return trials.reduce((best, trial) => (trial.cost < best.cost ? trial : best));
+  const best = trials.reduce((least, trial) => (trial.cost < least.cost ? trial : least));
+  for (const { candidate } of best.candidate.dictionary ? trials : []) {
+    const { encoding } = candidate;
+    const own = trials.filter((trial) => trial.candidate.encoding === encoding);
+    const hasLost = own.every(({ cost }) => cost > CLEAR_LOSS_FACTOR * best.cost);
+    if (hasLost && !candidate.dictionary) lost.set(encoding, SKIPPED_CHUNKS);
+  }
+  return best;
+}
+
+/** The trials of a chunk take longer than writing all its pages with a dictionary. */
+function worthTrying(candidates: readonly Candidate[], lost: LostTrials): readonly Candidate[] {
+  if (!candidates.some(({ dictionary }) => dictionary)) lost.clear();
+  const tried = candidates.filter(({ encoding }) => !lost.get(encoding));
+  for (const [encoding, chunks] of lost) lost.set(encoding, Math.max(0, chunks - 1));
+  return tried;
 }
 
 function encodePage({ pack, level }: Candidate, page: PageRows, compress: Compress): Page {

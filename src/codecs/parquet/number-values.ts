@@ -13,14 +13,23 @@ export interface Dictionary {
 /** Values that are made to collide get no dictionary, rather than take quadratic time. */
 const PROBES_PER_VALUE_MAX = 16;
 
-/** Returns undefined if there are more than `entriesMax` distinct values, which is at most 65,535. */
+/** The memory of the last dictionary, which is large and has a short life. */
+const memory = { slots: new Uint16Array(), entries: new Int32Array(), indexes: new Uint16Array() };
+
+/**
+ * Returns undefined if there are more than `entriesMax` distinct values, which is at most 65,535.
+ * The indexes are valid until the next call.
+ */
 export function dictionaryOf(values: Int32Array, entriesMax: number): Dictionary | undefined {
   const count = values.length / 2;
   const shift = Math.clz32(entriesMax) - 1;
+  const slotCount = 2 ** (32 - shift);
+  if (memory.slots.length < slotCount) memory.slots = new Uint16Array(slotCount);
+  if (memory.entries.length < 2 * entriesMax) memory.entries = new Int32Array(2 * entriesMax);
+  if (memory.indexes.length < count) memory.indexes = new Uint16Array(count);
   /** A hash table of entry numbers plus one, which is at most half full. */
-  const slots = new Uint16Array(2 ** (32 - shift));
-  const entries = new Int32Array(entriesMax * 2);
-  const indexes = new Uint16Array(count);
+  const slots = memory.slots.subarray(0, slotCount).fill(0);
+  const { entries, indexes } = memory;
   let size = 0;
   let probesLeft = count * PROBES_PER_VALUE_MAX;
   for (let at = 0; at < count; at++) {
@@ -47,7 +56,7 @@ export function dictionaryOf(values: Int32Array, entriesMax: number): Dictionary
     }
     indexes[at] = entry;
   }
-  return { entries: entries.subarray(0, size * 2), indexes };
+  return { entries: entries.slice(0, size * 2), indexes: indexes.subarray(0, count) };
 }
 
 /** Returns the bounds as DuckDB writes them: there are none if a double is NaN. */

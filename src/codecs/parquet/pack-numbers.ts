@@ -11,6 +11,8 @@ const MINIBLOCKS = BLOCK_VALUES / MINIBLOCK_VALUES;
 /** The smallest delta as a varint, the widths, and deltas of 64 bits. */
 const BLOCK_BYTES_MAX = 10 + MINIBLOCKS + BLOCK_VALUES * 8;
 
+const GROUP_VALUES = 8;
+
 const deltas = new Int32Array(BLOCK_VALUES * 2);
 
 export function packPlain(out: ByteWriter, values: Int32Array): void {
@@ -34,6 +36,49 @@ export function packPlanes(out: ByteWriter, values: Int32Array): number[] {
   const breaks = Array.from({ length: 7 }, (_, plane) => out.offset + (plane + 1) * count);
   advance(out, count * 8);
   return breaks;
+}
+
+/**
+ * Writes dictionary indexes in the hybrid of runs and packed bits. Values are packed in groups of
+ * eight, so a run can only begin after a whole group.
+ */
+export function packIndexes(out: ByteWriter, indexes: Uint16Array, width: number): void {
+  let packedFrom = 0;
+  for (let at = 0; at < indexes.length; ) {
+    const index = indexes[at]!;
+    let end = at + 1;
+    while (end < indexes.length && indexes[end] === index) end++;
+    if (end - at < GROUP_VALUES) {
+      at += GROUP_VALUES;
+      continue;
+    }
+    packGroups(out, indexes.subarray(packedFrom, at), width);
+    out.appendVarInt(2 * (end - at));
+    for (let shift = 0; shift < width; shift += 8) out.appendUint8((index >> shift) & 0xff);
+    at = packedFrom = end;
+  }
+  packGroups(out, indexes.subarray(packedFrom), width);
+}
+
+/** The last group is filled with zeros. */
+function packGroups(out: ByteWriter, indexes: Uint16Array, width: number): void {
+  const groups = Math.ceil(indexes.length / GROUP_VALUES);
+  if (groups === 0) return;
+  out.appendVarInt(2 * groups + 1);
+  out.ensure(groups * width);
+  const bytes = new Uint8Array(out.buffer, out.offset, groups * width);
+  let [to, word, filled] = [0, 0, 0];
+  for (let at = 0; at < indexes.length; at++) {
+    word |= indexes[at]! << filled;
+    filled += width;
+    if (filled < 16) continue;
+    bytes[to++] = word;
+    bytes[to++] = word >> 8;
+    word >>>= 16;
+    filled -= 16;
+  }
+  for (; to < bytes.length; word >>>= 8) bytes[to++] = word;
+  advance(out, bytes.length);
 }
 
 /**

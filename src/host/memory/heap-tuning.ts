@@ -96,8 +96,9 @@ export class HeapTuner {
 }
 
 /**
- * Tunes a command that passes gigabytes through short-lived buffers. By default, V8 collects the
- * whole heap after every 64 MB of them. Only its version 13 has this flag, and needs it.
+ * Tunes a process that passes gigabytes through short-lived buffers, as a bulk load does. By
+ * default, V8 collects a whole heap whenever its buffers have grown by about the size of its
+ * objects. Only its version 13 has this flag, and needs it.
  */
 export function tuneForBuffers(): void {
   if (!process.versions.v8.startsWith('13.')) return;

@@ -31,6 +31,7 @@ const [ZERO, NINE, EQUALS] = [0x30, 0x39, 0x3d];
 export class BlockTallier {
   readonly #format: TallyFormat;
   readonly #columns: readonly CellTally[];
+  #lastRows: BlockRows | undefined;
 
   constructor(format: TallyFormat) {
     this.#format = format;
@@ -38,7 +39,8 @@ export class BlockTallier {
   }
 
   tally(block: Block): BlockTally | undefined {
-    const source = new BlockRows(this.#format, block);
+    const source = new BlockRows(this.#format, block, this.#lastRows);
+    this.#lastRows = source;
     const { reader } = source;
     const { timeAt = 0 } = this.#format.layout;
     let rows = 0;

@@ -103,7 +103,8 @@ export class BlockRows {
   readonly #topLines: number;
   readonly #bytes: number;
 
-  constructor({ layout, fixed = {} }: BlockLayout, { bytes, isFirst }: Block) {
+  /** It takes over the memory of `earlier`, which must not be used afterwards. */
+  constructor({ layout, fixed = {} }: BlockLayout, { bytes, isFirst }: Block, earlier?: BlockRows) {
     const { separator, quote, headerLine, firstLine = 0 } = layout;
     const format = { separator, quote, escape: layout.escape ?? '', trims: !layout.isExact };
     this.#layout = layout;
@@ -111,7 +112,7 @@ export class BlockRows {
     this.#fixed = Object.values(fixed);
     this.#linesBefore = isFirst ? 0 : 1;
     this.#topLines = isFirst ? Math.max(headerLine, firstLine - 1) : 0;
-    this.reader = new CsvReader(format, this.#linesBefore);
+    this.reader = new CsvReader(format, this.#linesBefore, earlier?.reader.bytes);
     this.reader.add(bytes);
     this.reader.end();
   }

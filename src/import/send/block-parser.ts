@@ -47,7 +47,7 @@ export class BlockParser {
   /** Returns undefined if the block is declined. */
   parse(block: Block): ParsedBlock | undefined {
     const builder = this.#builder;
-    const source = new BlockRows(this.#format, block);
+    const source = new BlockRows(this.#format, block, this.#rows);
     const rejected: ParsedBlock['rejected'][number][] = [];
     let rows = 0;
     let empty = 0;

@@ -5,14 +5,14 @@ import type { EncodedSeries } from '../../codecs/columns/api.ts';
 
 export type SeriesCache = BytesCache<EncodedSeries>;
 
-/** It holds about 400,000 series. */
-const SERIES_CACHE_BYTES = 128 * 1024 * 1024;
+/** It holds about 450,000 series. */
+const SERIES_CACHE_BYTES = 96 * 1024 * 1024;
 /** The heap memory of an EncodedSeries without its bytes. */
-const SERIES_OBJECT_BYTES = 200;
+const SERIES_OBJECT_BYTES = 80;
 
 export function newSeriesCache(): SeriesCache {
-  return new BytesCache(new CacheBudget(SERIES_CACHE_BYTES), ({ bytes }, account) =>
-    account.charge(SERIES_OBJECT_BYTES + (bytes?.length ?? 0)),
+  return new BytesCache(new CacheBudget(SERIES_CACHE_BYTES), ({ length }, account) =>
+    account.charge(SERIES_OBJECT_BYTES + length),
   );
 }
 

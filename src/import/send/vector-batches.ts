@@ -130,6 +130,7 @@ class SliceConverter {
   readonly #series: SeriesCache;
   readonly #key = new Uint8Array(2 * LABEL_BYTES_MAX);
   readonly #keyView = new DataView(this.#key.buffer);
+  readonly #list = new SeriesList();
   #recent: RecentRows | undefined;
   /** The oldest version of the format that can hold the slice. */
   #version = 1;
@@ -156,31 +157,26 @@ class SliceConverter {
     const all = [...singles, ...measures].map((field) => this.#valuesOf(field, slice));
     if (!all.every((column) => column !== undefined)) return undefined;
     const isFilled = keepFirstSingles(all, singles.length, until - from);
-    const series = new SeriesList();
+    const series = this.#list;
+    series.clear();
     const seriesIndexes = this.#seriesIndexes(
       slice,
       series,
       writer.keepsEmpty ? undefined : isFilled,
     );
     if (seriesIndexes === undefined) return undefined;
-    const ids = new Int32Array(seriesIndexes.length);
-    for (let row = from, count = 0; count < ids.length; row++)
-      if (writer.keepsEmpty || isFilled?.[row - from] !== 0) ids[count++] = row;
-    const kept = <Cells extends Int32Array | Uint8Array>(cells: Cells, width: number) =>
-      ids.length === until - from
-        ? cells
-        : (cells.filter((_, at) => isFilled![Math.floor(at / width)]) as Cells);
+    const isKept = seriesIndexes.length < until - from ? isFilled : undefined;
     const version = this.#version;
     const encoded = all.map(({ cells, hasValue, ...column }) =>
       encodeColumn(
-        { ...column, cells: kept(cells, 2), hasValue: hasValue && kept(hasValue, 1) },
+        { ...column, cells: kept(cells, isKept), hasValue: hasValue && kept(hasValue, isKept) },
         version,
       ),
     );
-    const own = kept(times.cells.subarray(2 * from, 2 * until), 2);
+    const own = kept(times.cells.subarray(2 * from, 2 * until), isKept);
     return {
       bytes: encodeBatch({ series, seriesIndexes, times: own, columns: encoded }, version),
-      ids,
+      ids: kept(rowsOf(slice), isKept),
     };
   }
 
@@ -250,18 +246,17 @@ class SliceConverter {
     const { columns, from, until } = slice;
     const keys = this.#keyAt.map((at) => columns[at]!);
     this.#recent ??= RecentRows.of(keys);
-    const recent = this.#recent;
+    const recent = this.#recent?.isUseful ? this.#recent : undefined;
     const indexes = new Uint16Array(until - from);
     let count = 0;
     for (let row = from; row < until; row++) {
-      const series = recent?.find(row) ?? this.#seriesAt(columns, keys, row);
-      if (series?.bytes === undefined) return undefined;
-      if (isFilled?.[row - from] === 0) continue;
-      if (series.dictionary !== list.token) {
-        series.dictionary = list.token;
-        series.index = list.add(series.bytes);
+      let series = recent?.find(row);
+      if (series === undefined) {
+        series = this.#seriesAt(columns, keys, row);
+        if (series === undefined || series.isTooLarge) return undefined;
+        recent?.remember(row, series);
       }
-      indexes[count++] = series.index;
+      if (isFilled?.[row - from] !== 0) indexes[count++] = list.indexOf(series);
     }
     return indexes.subarray(0, count);
   }
@@ -269,9 +264,7 @@ class SliceConverter {
   #seriesAt(columns: readonly SourceVector[], keys: readonly SourceVector[], row: number) {
     const end = this.#writeKey(keys, row);
     if (end < 0) return undefined;
-    const series = this.#series.lookUp(this.#keyView, 0, end) ?? this.#newSeries(columns, row, end);
-    if (series !== undefined) this.#recent?.remember(row, series);
-    return series;
+    return this.#series.lookUp(this.#keyView, 0, end) ?? this.#newSeries(columns, row, end);
   }
 
   #newSeries(
@@ -300,9 +293,10 @@ class SliceConverter {
       key[end++] = isNull ? NULL_MARK : length >>> 8;
       if (isNull) continue;
       key[end++] = length;
-      if (vector?.kind === 'text')
-        for (let at = 0; at < length; at++) key[end + at] = vector.bytes[start + at]!;
-      else if (vector)
+      if (vector?.kind === 'text') {
+        const { bytes } = vector;
+        for (let at = 0; at < length; at++) key[end + at] = bytes[start + at]!;
+      } else if (vector)
         for (let at = 0; at < 2; at++) view.setInt32(end + 4 * at, vector.cells[2 * row + at]!);
       else
         for (let at = 0; at < text!.length; at++)
@@ -321,6 +315,7 @@ class RecentRows {
   readonly #keys: readonly Int32Array[];
   readonly #rows = new Int32Array(2 ** RECENT_ROWS_BITS);
   readonly #series = new Array<EncodedSeries | undefined>(2 ** RECENT_ROWS_BITS).fill(undefined);
+  #misses = 0;
 
   private constructor(keys: readonly Int32Array[]) {
     this.#keys = keys;
@@ -332,6 +327,11 @@ class RecentRows {
       ({ vector }) => vector?.kind === 'text' || (vector && !vector.hasValue),
     );
     return areCells ? new RecentRows(keys.map(({ vector }) => vector!.cells)) : undefined;
+  }
+
+  /** False once it has seen more series than it has room for. */
+  get isUseful(): boolean {
+    return this.#misses < this.#rows.length;
   }
 
   find(row: number): EncodedSeries | undefined {
@@ -347,6 +347,7 @@ class RecentRows {
 
   remember(row: number, series: EncodedSeries): void {
     const slot = this.#slotOf(row);
+    this.#misses++;
     this.#rows[slot] = row;
     this.#series[slot] = series;
   }
@@ -357,6 +358,19 @@ class RecentRows {
       hash = Math.imul(hash + this.#keys[key]![2 * row]!, 0x9e3779b1);
     return hash >>> (32 - RECENT_ROWS_BITS);
   }
+}
+
+function rowsOf({ from, until }: Slice): Int32Array<ArrayBuffer> {
+  const rows = new Int32Array(until - from);
+  for (let at = 0; at < rows.length; at++) rows[at] = from + at;
+  return rows;
+}
+
+/** Leaves out the cells of the rows for which `isKept` is 0. A row may have several cells. */
+function kept<Cells extends Int32Array | Uint8Array>(cells: Cells, isKept: Uint8Array | undefined) {
+  if (isKept === undefined) return cells;
+  const width = cells.length / isKept.length;
+  return cells.filter((_, at) => isKept[Math.floor(at / width)]) as Cells;
 }
 
 /** The text of a negative zero has no sign either. Returns false if a value is not finite. */

@@ -23,9 +23,12 @@ import {
 import { createWhole, type Disk, type DiskFile } from '../../host/files/disk.ts';
 import type { ObjectLayout } from './object-layout.ts';
 
-/** The values of one column in one row group of a file. */
+/** The values of one column in one row group. */
 export interface StoredChunk {
-  readonly path: string;
+  /** The path of the file to which the offsets of its metadata refer, or the bytes of such a file. */
+  readonly source: string | Uint8Array;
+  /** A Bloom filter that is not in the source. */
+  readonly filter?: Uint8Array | undefined;
   /** The footer of that file, without its row groups. */
   readonly footer: Omit<FileMetaData, 'row_groups'>;
   readonly element: SchemaElement;
@@ -52,7 +55,7 @@ export async function storedGroupsOf(disk: Disk, path: string): Promise<readonly
       const metadata = assertDefined(meta_data, 'the metadata of a column chunk');
       const element = assertDefined(elements[at], 'the schema element of a column chunk');
       assert(element.repetition_type === 'OPTIONAL', 'all chunks have definition levels');
-      const chunk = { path, footer, element, metadata, hasValues: hasValues(metadata) };
+      const chunk = { source: path, footer, element, metadata, hasValues: hasValues(metadata) };
       return [assertDefined(element.field_id, 'a field id'), chunk];
     });
     return { rows: Number(rows), chunks: new Map(chunks) };
@@ -103,7 +106,7 @@ async function copyPages(
   const start = output.offset;
   const columns: ColumnChunk[] = [];
   let uncompressedBytes = 0n;
-  for (const [at, { path, metadata }] of chunks.entries()) {
+  for (const [at, { source, metadata }] of chunks.entries()) {
     const { bloom_filter_offset: _offset, bloom_filter_length: _length, ...rest } = metadata;
     // No reader of objects needs these statistics, and every query parses the footer.
     delete rest.encoding_stats;
@@ -113,7 +116,7 @@ async function copyPages(
       movedBy(BigInt(output.offset - pages.offset), { file_offset: 0n, meta_data: renamed }),
     );
     uncompressedBytes += metadata.total_uncompressed_size;
-    await output.copy(path, pages);
+    await output.copy(source, pages);
   }
   return {
     columns,
@@ -130,13 +133,14 @@ async function copyFilters(
   { columns }: RowGroup,
   chunks: readonly StoredChunk[],
 ): Promise<void> {
-  for (const [at, { path, metadata }] of chunks.entries()) {
-    const { bloom_filter_offset: offset, bloom_filter_length: length } = metadata;
-    if (offset === undefined || length === undefined) continue;
+  for (const [at, { source, filter, metadata }] of chunks.entries()) {
+    const { bloom_filter_offset: offset = 0n, bloom_filter_length: stored } = metadata;
+    const bytes = filter?.length ?? stored;
+    if (bytes === undefined) continue;
     const copied = assertDefined(columns[at]?.meta_data, 'the metadata of a copied chunk');
     copied.bloom_filter_offset = BigInt(output.offset);
-    copied.bloom_filter_length = length;
-    await output.copy(path, { offset: Number(offset), bytes: Number(length) });
+    copied.bloom_filter_length = bytes;
+    await (filter ? output.append(filter) : output.copy(source, { offset: Number(offset), bytes }));
   }
 }
 
@@ -170,15 +174,17 @@ class ChunkCopier {
   }
 
   async copy(
-    path: string,
+    source: StoredChunk['source'],
     range: { readonly offset: number; readonly bytes: number },
   ): Promise<void> {
-    const file = this.#sources.get(path) ?? (await this.#disk.open(path, 'read'));
-    this.#sources.set(path, file);
+    if (typeof source !== 'string')
+      return await this.append(source.subarray(range.offset, range.offset + range.bytes));
+    const file = this.#sources.get(source) ?? (await this.#disk.open(source, 'read'));
+    this.#sources.set(source, file);
     for (let done = 0; done < range.bytes; done += WRITE_BYTES) {
       const bytes = new Uint8Array(Math.min(WRITE_BYTES, range.bytes - done));
       const read = await file.read(bytes, range.offset + done);
-      assert(read === bytes.length, `${path} has all bytes of its column chunks`);
+      assert(read === bytes.length, `${source} has all bytes of its column chunks`);
       await this.append(bytes);
     }
   }

@@ -1,6 +1,6 @@
 /**
  * Encodes columns of an object without DuckDB, but with the types that it gives them: numbers in
- * small pages, and strings as runs. The output holds only column chunks, for assembleObject().
+ * small pages, and strings as runs. The results are column chunks for assembleObject().
  */
 import type { SchemaElement } from 'hyparquet';
 import { assertDefined } from '../../base/assert.ts';
@@ -10,6 +10,7 @@ import {
   encodeChunk,
   encodeRuns,
   hasValues,
+  type LostTrials,
   movedBy,
   type TextRuns,
   zstdEncoder,
@@ -47,74 +48,64 @@ const FOOTER: StoredChunk['footer'] = {
   metadata_length: 0,
 };
 
-/** Whether writePages() can encode the column. On Node 20, which lacks the compressor, it cannot. */
+/** Whether encodePages() can encode the column. On Node 20, which lacks the compressor, it cannot. */
 export function canWritePages({ type }: NamedColumn): boolean {
   return (type in ELEMENTS || type === TYPES.varchar) && zstdEncoder() !== undefined;
 }
 
-/**
- * Writes the chunks of the columns to a new file, and adds them to the groups. The file is not
- * durable, and the caller removes it even after a failure.
- */
-export async function writePages(
-  disk: Disk,
-  { path, columns }: { readonly path: string; readonly columns: readonly PagedColumn[] },
-  groups: readonly StoredGroup[],
-): Promise<void> {
+/** Encodes a column in memory, and adds its chunks to the groups. Returns their size. */
+export function encodePages(paged: PagedColumn, groups: readonly StoredGroup[]): number {
+  const { column, buffer, runs } = paged;
+  const { type, fieldId, nameInFile: name } = column;
   const compress = assertDefined(zstdEncoder(), 'a compressor');
+  const typed = ELEMENTS[type] ?? STRINGS;
+  const element: SchemaElement = { ...typed, repetition_type: 'OPTIONAL', name, field_id: fieldId };
+  const lost: LostTrials = new Map();
+  let [from, size] = [0, 0];
+  for (const [group, { rows, chunks }] of groups.entries()) {
+    const hasValue = buffer.hasValue.subarray(from, from + rows);
+    const cells = buffer.cells.subarray(from * 2, (from + rows) * 2);
+    const { bytes, metadata, filter } = runs
+      ? encodeRuns(runs[group]!, compress)
+      : encodeNumbers({ column, buffer: { hasValue, cells } }, compress, lost);
+    const about = { footer: FOOTER, element, metadata, hasValues: hasValues(metadata) };
+    chunks.set(fieldId, { ...about, source: bytes, filter });
+    size += bytes.length;
+    from += rows;
+  }
+  return size;
+}
+
+/**
+ * Moves the chunks that are in memory to a new file. The file is not durable, and the caller
+ * removes it even after a failure.
+ */
+export async function moveToFile(disk: Disk, path: string, groups: readonly StoredGroup[]) {
   const file = await disk.open(path, 'create');
   try {
     let offset = 0;
-    for (const { column, buffer, runs } of columns) {
-      const start = offset;
-      const parts: Uint8Array[] = [];
-      let from = 0;
-      for (const [group, { rows, chunks }] of groups.entries()) {
-        const hasValue = buffer.hasValue.subarray(from, from + rows);
-        const cells = buffer.cells.subarray(from * 2, (from + rows) * 2);
-        const encoded = runs
-          ? encodeRuns(runs[group]!, compress)
-          : encodeNumbers({ column, buffer: { hasValue, cells } }, compress);
-        const { bytes, chunk } = placedAt(offset, column, encoded);
-        chunks.set(column.fieldId, { ...chunk, path });
-        parts.push(bytes);
-        offset += bytes.length;
-        from += rows;
+    for (const { chunks } of groups) {
+      for (const [fieldId, chunk] of chunks) {
+        const { source, metadata: meta_data } = chunk;
+        if (typeof source === 'string') continue;
+        await file.write([source], offset);
+        const moved = movedBy(BigInt(offset), { file_offset: 0n, meta_data }).meta_data!;
+        chunks.set(fieldId, { ...chunk, source: path, metadata: moved });
+        offset += source.length;
       }
-      await file.write(parts, start);
     }
   } finally {
     await file.close();
   }
 }
 
-function encodeNumbers({ column, buffer }: PagedColumn, compress: Compress) {
+function encodeNumbers({ column, buffer }: PagedColumn, compress: Compress, lost: LostTrials) {
   const { holds } = column;
   const { type } = assertDefined(ELEMENTS[column.type], 'a numeric type');
-  const { bytes, metadata, distinct } = encodeChunk({ ...buffer, type }, compress);
+  const { bytes, metadata, distinct } = encodeChunk({ ...buffer, type }, compress, lost);
   // Integers with few values are codes or identifiers, which users look up.
   const isLookedUp = holds.kind === 'measure' && holds.type === 'bigint';
   return { bytes, metadata, filter: isLookedUp && distinct ? filterOf(distinct) : undefined };
-}
-
-/** Returns the bytes of a chunk and of its Bloom filter, which will be at `offset` in their file. */
-function placedAt(
-  offset: number,
-  { type, fieldId, nameInFile: name }: NamedColumn,
-  { bytes, metadata: own, filter }: ReturnType<typeof encodeNumbers>,
-) {
-  const typed = ELEMENTS[type] ?? STRINGS;
-  if (filter) {
-    own.bloom_filter_offset = BigInt(bytes.length);
-    own.bloom_filter_length = filter.length;
-  }
-  const moved = movedBy(BigInt(offset), { file_offset: 0n, meta_data: own });
-  const metadata = assertDefined(moved.meta_data, 'the metadata of a chunk');
-  const element: SchemaElement = { ...typed, repetition_type: 'OPTIONAL', name, field_id: fieldId };
-  return {
-    bytes: filter ? Buffer.concat([bytes, filter]) : bytes,
-    chunk: { footer: FOOTER, element, metadata, hasValues: hasValues(metadata) },
-  };
 }
 
 function filterOf({ buffer, byteOffset, byteLength }: Int32Array): Uint8Array {

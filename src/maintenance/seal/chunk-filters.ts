@@ -12,7 +12,6 @@
  */
 import { assertDefined } from '../../base/assert.ts';
 import { isHiddenColumn } from '../../base/rows/hidden-columns.ts';
-import { nodeDisk } from '../../host/files/node-disk.ts';
 import {
   BloomFilter,
   type NamedColumn,
@@ -30,27 +29,22 @@ export interface GatheredColumn {
 const IDENTIFIER_BYTES_MIN = 6;
 
 export class ChunkFilters {
-  /** Whether any filter has been added. It is then missing from the footer of its chunk's file. */
-  hasAdded = false;
   readonly #groupsOfEvents = new Set<StoredGroup>();
 
-  /**
-   * Appends the filters of a column to the temporary file that has its chunks, and records them in
-   * the chunks' metadata. The buffer has the rows of all groups. Strings must be added first.
-   */
-  async add(gathered: GatheredColumn, groups: readonly StoredGroup[]): Promise<void> {
+  /** Adds filters to the chunks of a column. Its buffer has the rows of all groups. Strings come first. */
+  add(gathered: GatheredColumn, groups: readonly StoredGroup[]): void {
     const { column, buffer } = gathered;
     let until = 0;
     for (const group of groups) {
       const from = until;
       until += group.rows;
       const chunk = assertDefined(group.chunks.get(column.fieldId), 'an encoded chunk');
-      if (!chunk.hasValues || chunk.metadata.bloom_filter_offset !== undefined) continue;
+      if (!chunk.hasValues || chunk.filter || chunk.metadata.bloom_filter_offset !== undefined)
+        continue;
       if (!this.#needsFilter(gathered, group, { chunk, from })) continue;
       const filter = new BloomFilter(group.rows);
       buffer.addTo(filter, from, until);
-      await appendFilter(chunk, filter.encode());
-      this.hasAdded = true;
+      group.chunks.set(column.fieldId, { ...chunk, filter: filter.encode() });
       if (column.type === 'VARCHAR') this.#groupsOfEvents.add(group);
     }
   }
@@ -69,17 +63,5 @@ export class ChunkFilters {
     const { total_compressed_size: bytes, statistics } = chunk.metadata;
     const values = group.rows - Number(statistics?.null_count ?? 0);
     return this.#groupsOfEvents.has(group) || Number(bytes) >= IDENTIFIER_BYTES_MIN * values;
-  }
-}
-
-async function appendFilter({ path, metadata }: StoredChunk, filter: Uint8Array): Promise<void> {
-  const file = await nodeDisk.open(path, 'update');
-  try {
-    const offset = await file.size();
-    await file.write([filter], offset);
-    metadata.bloom_filter_offset = BigInt(offset);
-    metadata.bloom_filter_length = filter.length;
-  } finally {
-    await file.close();
   }
 }

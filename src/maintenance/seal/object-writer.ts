@@ -6,7 +6,7 @@
  *     unchanged row group or chunk of an existing object ─────────┘
  *
  * Keys, hidden strings, and the numbers of an object with many series or irregular times, are
- * encoded by writePages() instead of the engine.
+ * encoded by encodePages() instead of the engine. Their chunks stay in memory unless they are large.
  *
  * A column without any value is not in the object. Where a column has no value in a slice only, its
  * chunks are copies of one chunk of NULLs.
@@ -20,7 +20,9 @@ import {
   assembleObject,
   type ColumnContent,
   canWritePages,
+  encodePages,
   groupTextBytes,
+  moveToFile,
   type NamedColumn,
   OBJECT_ROW_GROUP_ROWS,
   type ObjectLayout,
@@ -28,7 +30,6 @@ import {
   type StoredGroup,
   storedGroupsOf,
   type WritePlan,
-  writePages,
   writeParquet,
 } from '../../magnetic/api.ts';
 import { ChunkFilters, type GatheredColumn } from './chunk-filters.ts';
@@ -79,8 +80,8 @@ export class ObjectWriter {
   readonly #groupRows: number;
   readonly #groups: StoredGroup[] = [];
   readonly #temporaryPaths: string[] = [];
-  /** Whether a temporary file has only pages, and no footer. */
-  #hasBarePages = false;
+  /** The size of the chunks that are in memory. */
+  #heldBytes = 0;
   readonly #filters = new ChunkFilters();
 
   private constructor(
@@ -208,11 +209,11 @@ export class ObjectWriter {
     const usual = others.filter((each) => !signed.includes(each));
     if (usual.length > 0) await this.#encodeInEngine(usual, groups, false);
     if (signed.length > 0) await this.#encodeInEngine(signed, groups, true);
-    if (paged.length > 0) {
-      this.#hasBarePages = true;
-      await writePages(nodeDisk, { path: this.#newTemporaryPath(), columns: paged }, groups);
-    }
-    for (const column of piece) await this.#filters.add(column, groups);
+    for (const column of paged) this.#heldBytes += encodePages(column, groups);
+    for (const column of piece) this.#filters.add(column, groups);
+    if (this.#heldBytes <= this.#context.pieceBytes) return;
+    await moveToFile(nodeDisk, this.#newTemporaryPath(), [...this.#groups, ...groups]);
+    this.#heldBytes = 0;
   }
 
   /** Returns undefined if the engine is to encode the column. */
@@ -284,9 +285,9 @@ export class ObjectWriter {
     const isOnePiece =
       only !== undefined &&
       others.length === 0 &&
-      !this.#hasBarePages &&
-      !this.#filters.hasAdded &&
-      groups.every(({ chunks }) => [...chunks.values()].every(({ path }) => path === only));
+      groups.every(({ chunks }) =>
+        [...chunks.values()].every(({ source, filter }) => source === only && !filter),
+      );
     if (isOnePiece) {
       await nodeDisk.rename(only, this.#path);
       return;

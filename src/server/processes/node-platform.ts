@@ -10,6 +10,7 @@ import type { Config } from '../../host/config/config.ts';
 import { DiskSpace } from '../../host/files/disk-space.ts';
 import { nodeDisk } from '../../host/files/node-disk.ts';
 import type { Logger } from '../../host/logger.ts';
+import { tuneForBuffers } from '../../host/memory/heap-tuning.ts';
 import { createRegistry } from '../../host/metrics/metrics.ts';
 import { httpPost } from '../../host/network/http-post.ts';
 import { endProcess } from '../../host/process/end-process.ts';
@@ -51,7 +52,10 @@ export function nodePlatform(config: Config, certificates: Certificates, logger:
     memoryBudget: openMemoryBudget(config),
     watchDisk: (options) => DiskSpace.watch(options),
     startQueryWorkers: (options) => new WorkerPool(options),
-    startSealer: (options) => new ThreadSealer(options),
+    startSealer: (options) => {
+      if (options.isForLoads) tuneForBuffers();
+      return new ThreadSealer(options);
+    },
     warmUp: ({ workerPool, magnetic }) => warmUp({ workerPool, magnetic, logger }),
     memberClient: (headers) => httpPost(newOutgoing({ config, certificates, logger }), headers),
     openBuckets: (store) =>

@@ -18,9 +18,11 @@ export const NO_COLUMN = -1;
 export interface RowBlock {
   /** Memory, which is shared unless it has come from another process, or the path of a file. */
   readonly holder: ArrayBufferLike | string;
-  /** A multiple of four. */
+  /** A multiple of four, unless the block is compressed. */
   readonly offset: number;
   readonly bytes: number;
+  /** Present if it is compressed (packed-blocks.ts), and takes this many bytes of its file. */
+  readonly packedBytes?: number | undefined;
   /** The rows of the batch, including ignored ones. */
   readonly rows: number;
   /** The id of the table's column for each column of the batch, or NO_COLUMN. */

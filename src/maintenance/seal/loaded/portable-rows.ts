@@ -22,7 +22,7 @@ export async function portableRows(disk: Disk, input: LoadInput): Promise<LoadIn
   for (const block of input.blocks) {
     const { buffer, byteOffset } = (await readBlocks(disk, [block]))[0]!.seriesIds;
     copy.set(new Uint8Array(buffer, byteOffset, block.bytes), offset);
-    blocks.push({ ...block, holder: copy.buffer, offset });
+    blocks.push({ ...block, holder: copy.buffer, offset, packedBytes: undefined });
     offset += alignedBytes(block.bytes);
     await nextTurn();
   }

@@ -2,6 +2,7 @@
 import { assert } from '../../../base/assert.ts';
 import type { Disk } from '../../../host/files/disk.ts';
 import { alignedBytes, type BlockContents, blockContents, type RowBlock } from './load-protocol.ts';
+import { unpackBlock } from './packed-blocks.ts';
 
 /** `allocate` returns memory for the blocks of a file, which starts at a multiple of four. */
 export async function readBlocks(
@@ -21,15 +22,21 @@ export async function readBlocks(
         : new Uint8Array(holder, offset, length);
     for (const block of blocks.slice(from, until)) {
       const start = block.offset - offset;
-      contents.push(blockContents(bytes.subarray(start, start + block.bytes), block.rows));
+      let own = bytes.subarray(start, start + (block.packedBytes ?? block.bytes));
+      if (block.packedBytes !== undefined) {
+        const packed = own;
+        own = allocate(alignedBytes(block.bytes)).subarray(0, block.bytes);
+        await unpackBlock(packed, block.rows, own);
+      }
+      contents.push(blockContents(own, block.rows));
     }
   }
   return contents;
 }
 
-/** A following block begins at the next multiple of four, up to which its holder reaches. */
-function endOf({ offset, bytes }: RowBlock): number {
-  return offset + alignedBytes(bytes);
+/** Returns the offset at which a following block would begin. Its holder reaches that far. */
+export function endOf({ offset, bytes, packedBytes }: RowBlock): number {
+  return offset + (packedBytes ?? alignedBytes(bytes));
 }
 
 async function readFile(disk: Disk, path: string, offset: number, bytes: Uint8Array) {

@@ -2,18 +2,20 @@
  * Sorts rows of a load by series and writes them to a local file. An object of a large fleet takes
  * a range of series from each of many such files, so they have small blocks.
  */
+
+import { bytesOf } from '../../../base/bytes/bytes.ts';
 import { BULK_SPILLED_BLOCK_ROWS } from '../../../base/limits/bulk.ts';
-import { larger, smaller } from '../../../base/numbers/arithmetic.ts';
+import { larger, smaller, sumOf } from '../../../base/numbers/arithmetic.ts';
 import { ALL_TIMES } from '../../../base/types.ts';
 import {
-  encodeBatch,
+  batchPieces,
   encodeColumn,
   SeriesList,
   type ValueType,
 } from '../../../codecs/columns/api.ts';
+import { zstdEncoder } from '../../../codecs/parquet/api.ts';
 import { nodeDisk } from '../../../host/files/node-disk.ts';
-import { freeBytes } from '../../../host/memory/garbage-collection.ts';
-import { newJobMemory, type Workspace } from '../column-buffer.ts';
+import { newJobMemory, Workspace } from '../column-buffer.ts';
 import {
   alignedBytes,
   NO_COLUMN,
@@ -21,7 +23,8 @@ import {
   type SpillJob,
   type SpillResult,
 } from './load-protocol.ts';
-import { readBlocks } from './read-blocks.ts';
+import { packBlock } from './packed-blocks.ts';
+import { endOf, readBlocks } from './read-blocks.ts';
 import { SortedRows } from './sorted-rows.ts';
 
 interface Piece {
@@ -46,30 +49,44 @@ export async function spillRun(job: SpillJob, memory = newJobMemory()): Promise<
   const minTime = job.blocks.map((block) => block.minTime).reduce(smaller, ALL_TIMES.untilTime);
   const maxTime = job.blocks.map((block) => block.maxTime).reduce(larger, ALL_TIMES.fromTime);
   const blocks: SpilledBlock[] = [];
-  const [pending, batches]: [Uint8Array[], Uint8Array[]] = [[], []];
+  const pending: Uint8Array[] = [];
+  // Node 20 has no compressor.
+  const compress = zstdEncoder();
+  // A batch needs a series, although the ids take its place.
+  const series = new SeriesList();
+  series.close();
+  const seriesIndexes = new Uint16Array(BULK_SPILLED_BLOCK_ROWS);
   const pieces = encodedPieces(rows, memory.columns);
+  const unwritten = new Workspace();
   const file = await nodeDisk.open(job.path, 'create');
   try {
     let [offset, written] = [0, 0];
     for (const { from, until, columnIds, columns } of pieces) {
-      // A batch needs a series, although the ids take its place.
-      const series = new SeriesList();
-      series.close();
+      const count = until - from;
       const times = rows.times.subarray(2 * from, 2 * until);
-      const seriesIndexes = new Uint16Array(until - from);
-      const batch = encodeBatch({ series, seriesIndexes, times, columns });
-      const bytes = 8 * (until - from) + batch.length;
-      for (const { buffer, byteOffset } of [seriesIds, ordinals])
-        pending.push(new Uint8Array(buffer, byteOffset + 4 * from, 4 * (until - from)));
-      batches.push(batch);
-      pending.push(batch, new Uint8Array(alignedBytes(bytes) - bytes));
+      const parts = [
+        ...[seriesIds, ordinals].map((all) => bytesOf(all.subarray(from, until))),
+        ...batchPieces({ series, seriesIndexes: seriesIndexes.subarray(0, count), times, columns }),
+      ];
+      const bytes = sumOf(parts, ({ length }) => length);
+      const plain = unwritten.take(alignedBytes(bytes));
+      const breaks: number[] = [];
+      let end = 0;
+      for (const part of parts) {
+        if (end > 0 && part.length >= count) breaks.push(end);
+        plain.set(part, end);
+        end += part.length;
+      }
+      const packed =
+        compress && packBlock(plain.subarray(0, bytes), { rows: count, breaks }, compress);
+      pending.push(packed ?? plain);
       const ends = { firstSeries: seriesIds[from]!, lastSeries: seriesIds[until - 1]! };
-      const place = { holder: job.path, offset, bytes, rows: until - from };
+      const place = { holder: job.path, offset, bytes, packedBytes: packed?.length, rows: count };
       blocks.push({ ...place, ...ends, columnIds, minTime, maxTime });
-      offset += alignedBytes(bytes);
+      offset = endOf(blocks.at(-1)!);
       if (blocks.length % BLOCKS_PER_WRITE > 0 && until < rows.rows) continue;
       await file.write(pending.splice(0), written);
-      for (const each of batches.splice(0)) freeBytes(each);
+      unwritten.clear();
       written = offset;
     }
   } finally {

@@ -8,6 +8,7 @@
  */
 import { assert } from '../../../base/assert.ts';
 import { joined } from '../../../base/bytes/bytes.ts';
+import { grownInts } from '../../../base/collections/group-table.ts';
 import {
   COLUMN_BATCH_ROWS_MAX,
   COLUMN_BATCH_SERIES_BYTES_MAX,
@@ -15,7 +16,8 @@ import {
 import { DIMENSIONS_PER_RECORD_MAX, LABEL_BYTES_MAX } from '../../../base/limits/write.ts';
 import type { VectorView } from '../../../base/rows/vector-view.ts';
 import {
-  encodeBatch,
+  batchPieces,
+  type DenseColumn,
   encodeColumn,
   SeriesList,
   type ValueType,
@@ -56,12 +58,6 @@ export function recordPageOf(page: Uint8Array): { batch: Uint8Array; fault: stri
   return { batch: page.subarray(0, end), fault: fault || undefined };
 }
 
-/** The values of a measure in the rows of one call of append(). */
-interface Piece {
-  readonly cells: Int32Array;
-  readonly hasValue: Uint8Array;
-}
-
 type TextOf = (row: number) => string | null;
 
 const CELL_BYTES = 8;
@@ -70,8 +66,8 @@ class RecordPage implements PageBuilder {
   readonly #layout: RecordLayout;
   readonly #series = new SeriesList();
   readonly #seriesIndexes: number[] = [];
-  readonly #times: Int32Array[] = [];
-  readonly #measures: readonly { readonly pieces: Piece[]; readonly codes: Map<string, number> }[];
+  readonly #times = new PageColumn();
+  readonly #measures: readonly PageColumn[];
   /** The measure name and the dimensions of the last row. */
   readonly #key: (string | null | undefined)[] = [];
   #bytesLeft: number;
@@ -79,7 +75,7 @@ class RecordPage implements PageBuilder {
 
   constructor(layout: RecordLayout, bytesMax: number) {
     this.#layout = layout;
-    this.#measures = layout.measures.map(() => ({ pieces: [], codes: new Map() }));
+    this.#measures = layout.measures.map(() => new PageColumn());
     this.#bytesLeft = bytesMax;
   }
 
@@ -88,39 +84,25 @@ class RecordPage implements PageBuilder {
     const { time, measures } = this.#layout;
     const room = COLUMN_BATCH_ROWS_MAX - this.#seriesIndexes.length;
     const end = this.#addSeries(vectors, from, Math.min(until, from + room));
-    const times =
-      typeof time === 'bigint'
-        ? new Int32Array(new BigInt64Array(end - from).fill(time).buffer)
-        : cellsOf(vectors[time.at]!, from, end);
-    this.#times.push(times);
-    for (const [index, { at }] of measures.entries()) {
-      const { pieces, codes } = this.#measures[index]!;
-      const view = vectors[at]!;
-      const hasValue = new Uint8Array(end - from).fill(1);
-      for (let row = from; row < end && !view.allValid; row++)
-        if (view.isNull(row)) hasValue[row - from] = 0;
-      pieces.push({ cells: cellsOf(view, from, end, codes), hasValue });
-    }
+    if (typeof time !== 'bigint') this.#times.append(vectors[time.at]!, from, end);
+    for (const [index, { at }] of measures.entries())
+      this.#measures[index]!.append(vectors[at]!, from, end);
     return end - from + Number(this.#fault !== '');
   }
 
   finish(): Uint8Array {
-    const columns = this.#layout.measures.map(({ name, type }, index) => {
-      const { pieces, codes } = this.#measures[index]!;
-      const texts = [...codes.keys()];
-      const hasValue = joined(pieces.map((piece) => piece.hasValue));
-      const cells = joinedCells(pieces.map((piece) => piece.cells));
-      return encodeColumn({ name, type, cells, hasValue, textOf: (code) => texts[code]! });
-    });
+    const { time, measures } = this.#layout;
+    const columns = measures.map(({ name, type }, index) =>
+      encodeColumn({ name, type, ...this.#measures[index]!.values() }),
+    );
     const seriesIndexes = new Uint16Array(this.#seriesIndexes);
-    const batch = encodeBatch({
-      series: this.#series,
-      seriesIndexes,
-      times: joinedCells(this.#times),
-      columns,
-    });
+    const times =
+      typeof time === 'bigint'
+        ? new Int32Array(new BigInt64Array(seriesIndexes.length).fill(time).buffer)
+        : this.#times.values().cells;
+    const batch = batchPieces({ series: this.#series, seriesIndexes, times, columns });
     const fault = Buffer.from(this.#fault);
-    return joined([batch, fault, Uint8Array.of(fault.length)]);
+    return joined([...batch, fault, Uint8Array.of(fault.length)]);
   }
 
   /** Adds the series of the rows for as long as these fit and are valid. Returns the row after them. */
@@ -188,29 +170,48 @@ function textReader(view: VectorView, isTimestamp: boolean): TextOf {
   return view.allValid ? format : (row) => (view.isNull(row) ? null : format(row));
 }
 
-/** Copies values into the cells of a DenseColumn. Strings get the next of `codes` if they are new. */
-function cellsOf(
-  view: VectorView,
-  from: number,
-  until: number,
-  codes?: Map<string, number>,
-): Int32Array {
-  if (view.kind === 'bigint') return view.cells32.slice(2 * from, 2 * until);
-  if (view.kind === 'double') return new Int32Array(view.doubles.slice(from, until).buffer);
-  const cells = new Int32Array(2 * (until - from));
-  for (let row = from; row < until; row++) {
-    if (view.isNull(row)) continue;
-    if (view.kind === 'boolean') cells[2 * (row - from)] = Number(view.bytes[row] !== 0);
+/** Collects the values of one column in the cells of a DenseColumn. */
+class PageColumn {
+  #cells: Int32Array = new Int32Array(0);
+  #rows = 0;
+  #hasValue: Uint8Array | undefined;
+  readonly #codes = new Map<string, number>();
+
+  append(view: VectorView, from: number, until: number): void {
+    const first = this.#rows;
+    this.#rows += until - from;
+    // Most pages have either one vector or all the rows that they can hold.
+    if (2 * this.#rows > this.#cells.length)
+      this.#cells = grownInts(this.#cells, 2 * (first === 0 ? this.#rows : COLUMN_BATCH_ROWS_MAX));
+    const cells = this.#cells.subarray(2 * first);
+    if (view.kind === 'bigint') cells.set(view.cells32.subarray(2 * from, 2 * until));
+    else if (view.kind === 'double')
+      new Float64Array(cells.buffer).set(view.doubles.subarray(from, until), first);
     else {
-      assert(view.kind === 'varchar' && codes !== undefined, `a measure came as ${view.kind}`);
-      const text = view.text(row);
-      if (!codes.has(text)) codes.set(text, codes.size);
-      cells[2 * (row - from)] = codes.get(text)!;
+      for (let row = from; row < until; row++)
+        if (!view.isNull(row)) cells[2 * (row - from)] = this.#codeOf(view, row);
+    }
+    for (let row = from; row < until && !view.allValid; row++) {
+      if (!view.isNull(row)) continue;
+      this.#hasValue ??= new Uint8Array(COLUMN_BATCH_ROWS_MAX).fill(1);
+      this.#hasValue[first + row - from] = 0;
     }
   }
-  return cells;
-}
 
-function joinedCells(pieces: readonly Int32Array[]): Int32Array {
-  return new Int32Array(joined(pieces.map(({ buffer }) => new Uint8Array(buffer))).buffer);
+  values(): Pick<DenseColumn, 'cells' | 'hasValue' | 'textOf'> {
+    const texts = [...this.#codes.keys()];
+    return {
+      cells: this.#cells.subarray(0, 2 * this.#rows),
+      hasValue: this.#hasValue?.subarray(0, this.#rows),
+      textOf: (code) => texts[code]!,
+    };
+  }
+
+  #codeOf(view: VectorView, row: number): number {
+    if (view.kind === 'boolean') return Number(view.bytes[row] !== 0);
+    assert(view.kind === 'varchar', `a measure came as ${view.kind}`);
+    const [codes, text] = [this.#codes, view.text(row)];
+    if (!codes.has(text)) codes.set(text, codes.size);
+    return codes.get(text)!;
+  }
 }
