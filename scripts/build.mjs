@@ -29,6 +29,7 @@ const { output } = await build({
     'parse-thread': 'src/cli/transfer/parse-thread.ts',
     'query-thread': 'src/query/execute/run/query-thread.ts',
     'request-thread': 'src/server/request-threads/request-thread.ts',
+    'load-thread': 'src/maintenance/seal/load-thread.ts',
     'seal-thread': 'src/maintenance/seal/seal-thread.ts',
     testing: 'src/testing.ts',
   },

@@ -49,6 +49,10 @@ export interface LoadBatch {
 
 /** If objects are configured to be much smaller than a batch, one run holds up to this many. */
 const RUN_OBJECTS_MAX = 32;
+/** A turn of the event loop that takes longer than this has done other work. */
+const IDLE_TURN_MS = 0.1;
+/** After so many turns, a load continues even on a busy thread. */
+const YIELDED_TURNS_MAX = 8;
 const DEFAULT_SETTINGS: LoadSettings = {
   load: '',
   isInsert: false,
@@ -143,7 +147,7 @@ export class BulkLoad {
     let appended: BatchRows['appended'];
     let from = 0;
     while (from < reader.rows) {
-      await nextTurn();
+      await this.#giveWay();
       this.#context.signal.throwIfAborted();
       const checked = await this.#admit(batch, from, isRejected);
       if (checked === undefined) break;
@@ -164,6 +168,16 @@ export class BulkLoad {
     const origin = { ...batch.origin, arrivalOffset: appended?.arrivalOffset };
     await this.#writePath.write([{ ...batch, origin }], isRejected.fill(1, 0, from));
     this.#options.onDone?.(firstRow + reader.rows);
+  }
+
+  /** Yields the thread for as long as it has other work, because a request needs several turns. */
+  async #giveWay(): Promise<void> {
+    const { clock } = this.#context;
+    for (let turns = 0, isBusy = true; isBusy && turns < YIELDED_TURNS_MAX; turns++) {
+      const fromMs = clock.elapsedMs();
+      await nextTurn();
+      isBusy = clock.elapsedMs() - fromMs > IDLE_TURN_MS;
+    }
   }
 
   /**

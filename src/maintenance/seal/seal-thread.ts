@@ -38,7 +38,6 @@ const LOAD_GARBAGE_FACTOR = 3;
 
 const port = assertDefined(parentPort, 'the port of the sealing thread');
 const settings = workerData as SealThreadData;
-if (settings.isForLoads) giveWay('load');
 const slabs = new Slabs();
 const abandon = new Int32Array(settings.abandon);
 const engine = await openEngine({

@@ -163,12 +163,13 @@ export class ThreadSealer implements Sealer {
   }
 
   #start(): Thread {
-    const { settings, memory, module } = this.#options;
-    const worker = new Worker(module ?? new URL('./seal-thread.js', import.meta.url), {
+    const { settings, memory, module, isForLoads = false } = this.#options;
+    const entry = isForLoads ? './load-thread.js' : './seal-thread.js';
+    const worker = new Worker(module ?? new URL(entry, import.meta.url), {
       workerData: {
         ...settings,
         abandon: this.#abandon.buffer,
-        isForLoads: this.#options.isForLoads ?? false,
+        isForLoads,
       } satisfies SealThreadData,
       name: 'seal',
     });
