@@ -105,10 +105,13 @@ function columnsOf(shapes: Record<string, Shape<Value>>, rows: number, seed = 1)
 
 let files = 0;
 
-async function write(columns: Columns, how: { series?: number; isRetiled?: boolean }) {
+async function write(
+  columns: Columns,
+  { pieceBytes = 2 ** 24, ...how }: { series?: number; isRetiled?: boolean; pieceBytes?: number },
+) {
   const path = `${bench.directory}/${files++}.parquet`;
   const workspace = new Workspace();
-  const context = { engine: bench.engine, workspace, pieceBytes: 2 ** 24, checkpoint() {} };
+  const context = { engine: bench.engine, workspace, pieceBytes, checkpoint() {} };
   await ObjectWriter.write(context, { layout: LAYOUT, path, ...how }, (writer) =>
     writer.addRows({ from: 0, until: columns['time']!.length }, async (held, slice) => {
       const buffer = new ColumnBuffer(workspace, held, {
@@ -274,6 +277,26 @@ async function chunksOf(path: string, name: string) {
   const chunks = groups.flatMap(({ columns }) => columns.map(({ meta_data: chunk }) => chunk!));
   return chunks.filter((chunk) => chunk.path_in_schema[0] === nameInFile);
 }
+
+test('pages that exceed the memory of a piece wait in files', needs('zstd'), async () => {
+  const columns = columnsOf({ ...ALL, c4: DOUBLES.random }, 50_000);
+  const path = await write(columns, { series: 5000, pieceBytes: 100_000 });
+  await expectDecoded(ObjectReader, path, columns);
+});
+
+test('an encoding that has lost is tried again when the values change', needs('zstd'), async () => {
+  const c4: Shape<number> = (row, draw) =>
+    (row < 70_000 ? DOUBLES.gauge : DOUBLES.random)(row, draw);
+  const columns = columnsOf({ ...ALL, c4 }, 130_000);
+  const path = await write(columns, { isRetiled: true });
+  const chunks = await chunksOf(path, 'c4');
+  expect(chunks.map((chunk) => chunk.dictionary_page_offset !== undefined)).toEqual([
+    true,
+    false,
+    false,
+  ]);
+  await expectDecoded(ObjectReader, path, columns);
+});
 
 test('with many series, each page can be decoded without the others', needs('zstd'), async () => {
   const rows = 2 * PAGE_ROWS + 5;
