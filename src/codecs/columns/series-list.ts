@@ -7,9 +7,9 @@ import { COLUMN_BATCH_SERIES_BYTES_MAX } from '../../base/limits/batch-load.ts';
 import type { BuiltRecord } from './built-record.ts';
 
 const ASCII_MAX = 0x7f;
-/** Encoded series share memory in chunks of this size. One that is in use keeps its whole chunk. */
+/** Encoded series share memory in chunks of this size. A chunk lives as long as any of them. */
 const CHUNK_BYTES = 8192;
-/** A list keeps this much room: for the length of the next series, and for copyBytes(). */
+/** Room after a list for the next series' length. copyBytes() is also slow near the end of a buffer. */
 const SPARE_BYTES = 256;
 const encoder = new TextEncoder();
 
@@ -21,12 +21,12 @@ export class SeriesList {
   count = 0;
   /** The size of the complete series. */
   size = 0;
-  #number = ++dictionaries;
+  #id = ++dictionaries;
   #bytes = new Uint8Array(1024);
   #view = dataViewOf(this.#bytes);
   #end = 2;
 
-  /** They are valid until clear() is called. */
+  /** The encoded dictionary. It is overwritten after clear(). */
   get bytes(): Uint8Array {
     return this.#bytes.subarray(0, this.size);
   }
@@ -40,7 +40,7 @@ export class SeriesList {
   clear(): void {
     this.count = this.size = 0;
     this.#end = 2;
-    this.#number = ++dictionaries;
+    this.#id = ++dictionaries;
   }
 
   /** Adds the measure name, or the name or the value of a dimension, to the current series. */
@@ -66,11 +66,11 @@ export class SeriesList {
 
   /** Returns the index of a series that is not too large, and adds it if necessary. */
   indexOf(series: EncodedSeries): number {
-    if (series.dictionary === this.#number) return series.index;
+    if (series.dictionary === this.#id) return series.index;
     this.#reserve(series.length);
     copyBytes(series.chunk, series.offset, this.#view, this.#end, series.length);
     this.#end += series.length;
-    series.dictionary = this.#number;
+    series.dictionary = this.#id;
     series.index = this.close();
     return series.index;
   }
@@ -94,7 +94,7 @@ export class EncodedSeries {
   readonly chunk: DataView = open.chunk;
   readonly offset: number = 0;
   readonly length: number = 0;
-  /** The number of the dictionary that it was last added to, and its index there. */
+  /** The id of the dictionary that it was last added to, and its index there. */
   dictionary = 0;
   index = 0;
 

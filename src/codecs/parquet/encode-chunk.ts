@@ -75,7 +75,7 @@ interface Candidate {
   readonly pack: (out: ByteWriter, page: PageRows) => readonly number[] | undefined;
 }
 
-/** For each encoding of a column that has lost a trial clearly, the chunks for which it is not tried. */
+/** For each encoding that has clearly lost a trial, the number of further chunks that skip it. */
 export type LostTrials = Map<Encoding, number>;
 
 /** The consecutive chunks of a column should share `lost`. */
@@ -211,7 +211,10 @@ function smallestOf(
   return best;
 }
 
-/** The trials of a chunk take longer than writing all its pages with a dictionary. */
+/**
+ * Leaves out the encodings that have lost lately, and counts this chunk off their numbers.
+ * The trials of a chunk would take longer than writing all its pages with a dictionary.
+ */
 function worthTrying(candidates: readonly Candidate[], lost: LostTrials): readonly Candidate[] {
   if (!candidates.some(({ dictionary }) => dictionary)) lost.clear();
   const tried = candidates.filter(({ encoding }) => !lost.get(encoding));

@@ -3,14 +3,16 @@
  * serve small queries. It only matters when all cores are busy. DuckDB statements run in the libuv
  * thread pool, whose priority is unchanged.
  */
-import { readdirSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { getPriority, setPriority } from 'node:os';
 
 /**
- * When two threads share a processor, each step of five leaves the lower one a third of what the
- * other gets. Requests have the value 0, so queries and seals give way to them, and loads to both.
+ * The nice values of threads. Those that serve requests have 0. On a shared processor, a thread
+ * gets a third of the time of one whose value is smaller by five.
  */
 const NICE = { background: 5, load: 10 } as const;
+/** Linux has a priority for each thread, and lists the ids of the threads here. */
+const THREADS = '/proc/self/task';
 
 /** Call this in the thread before it starts other threads, which inherit the priority. */
 export function giveWay(level: keyof typeof NICE = 'background'): void {
@@ -20,16 +22,15 @@ export function giveWay(level: keyof typeof NICE = 'background'): void {
 
 /** Gives all threads of a command the priority of a load. */
 export function giveWayAsProcess(): void {
-  try {
-    const isByThread = process.platform === 'linux';
-    for (const id of isByThread ? readdirSync('/proc/self/task') : [0])
-      lower(Number(id), NICE.load);
-  } catch {
-    // The command works at any priority, so a thread that has just ended is no failure.
-  }
+  const threads = existsSync(THREADS) ? readdirSync(THREADS).map(Number) : [0];
+  for (const id of threads) lower(id, NICE.load);
 }
 
 function lower(id: number, nice: number): void {
-  // A process that was started with a lower priority has no permission to raise it.
-  if (getPriority(id) < nice) setPriority(id, nice);
+  try {
+    // A process that was started with a lower priority has no permission to raise it.
+    if (getPriority(id) < nice) setPriority(id, nice);
+  } catch {
+    // The thread has just ended, or a sandbox forbids the call. Work is correct at any priority.
+  }
 }

@@ -11,6 +11,7 @@ export interface RowValues {
 
 export type NamedValue = NonNullable<BuiltRecord['MeasureValues']>[number];
 
+const NUMBER_TYPE = /^(?:double|bigint)$/i;
 /** Longer integers would lose digits in a double. */
 const LONG_INTEGER = /^-?\d{16,}$/;
 
@@ -24,24 +25,24 @@ export function namedValues(record: BuiltRecord): readonly NamedValue[] {
   ];
 }
 
-/** Numbers get one spelling, because a column may have another type than the file's values. */
+/** Numbers get one spelling, because a column of doubles may have been given integers. */
 export function rowValues(
   time: bigint,
   measureName: string,
-  texts: readonly (readonly [name: string, text: string | null | undefined])[],
+  cells: readonly { readonly Name: string; readonly Type: string; readonly Value: string }[],
 ): RowValues {
   const values = new Map<string, string>();
-  for (const [name, text] of texts) {
-    if (!text) continue;
-    const isText = Number.isNaN(Number(text)) || LONG_INTEGER.test(text);
-    values.set(name.toLowerCase(), isText ? text : String(Number(text)));
+  for (const { Name, Type, Value } of cells) {
+    const isNumber = NUMBER_TYPE.test(Type) && !LONG_INTEGER.test(Value);
+    if (Value !== '') values.set(Name.toLowerCase(), isNumber ? String(Number(Value)) : Value);
   }
   return { time, measureName, values };
 }
 
 /**
- * Whether `row` has everything that `stored` has, although its file has further columns or other
- * names for some. At least one column must have kept its name.
+ * Whether `row` looks like `stored` after another export that has added or renamed columns. Each
+ * stored value must be in the column of the same name, or else in a new column. At least one column
+ * must have kept its name.
  */
 export function restates(row: RowValues, stored: RowValues): boolean {
   if (row.time !== stored.time || row.measureName !== stored.measureName) return false;

@@ -1,4 +1,7 @@
-/** Compares all rows of an input with those that a table has stored from a file without a record. */
+/**
+ * Compares all rows of an input with the rows that a table has from one earlier import. This proves
+ * that the input continues an import of release 0.6.0, for which the table has no hash of all rows.
+ */
 import { hash53 } from '../../base/bytes/hash.ts';
 import { type BuiltRecord, recordsOf } from '../../codecs/columns/api.ts';
 import type { Batch } from '../send/batch.ts';
@@ -24,6 +27,7 @@ export async function hasStoredRows(
   { stored, file, span }: StoredFile,
 ): Promise<boolean> {
   const [first, last] = span;
+  /** The times at which the queries begin. They are a sample of the input's times. */
   const starts = new Set([first]);
   // The hashes of the input's rows are added, and those of the table's subtracted.
   let [balance, left] = [0n, await stored.countOf(file, span)];

@@ -113,9 +113,8 @@ export class StoredRows {
 
   /** Returns a record of a file in the form in which the table's rows are returned. */
   comparable(record: BuiltRecord): RowValues {
-    const texts = namedValues(record).map(({ Name, Value }) => [Name, Value] as const);
-    if (!this.#hasTime) return rowValues(0n, '', texts);
-    return rowValues(BigInt(record.Time), record.MeasureName, texts);
+    if (!this.#hasTime) return rowValues(0n, '', namedValues(record));
+    return rowValues(BigInt(record.Time), record.MeasureName, namedValues(record));
   }
 
   #isOf(file: string, [first, last]: TimeSpan): string {
@@ -160,7 +159,9 @@ export class StoredRows {
       `SELECT ${[SOURCE, key, ...selected].join(', ')} FROM ${this.#name} WHERE ${condition}`,
     );
     return rows.map(([source, time, measureName, ...cells]) => {
-      const texts = columns.map(({ name }, at) => [name, cells[at]] as const);
+      const texts = columns.map(({ name, type }, at) => {
+        return { Name: name, Type: type, Value: cells[at] ?? '' };
+      });
       return { source: source ?? '', ...rowValues(BigInt(time!), measureName ?? '', texts) };
     });
   }

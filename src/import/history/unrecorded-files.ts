@@ -22,7 +22,8 @@ export interface UnrecordedInput {
 
 /**
  * Two columns of different files may have equal values by chance, such as zeros. So a renamed or
- * added column is assumed only if this many sample rows with different values fit.
+ * added column is assumed only if this many sample rows with different values fit, or all samples
+ * of a shorter file.
  */
 const RESTATED_SAMPLES_MIN = 3;
 
@@ -73,8 +74,8 @@ export class UnrecordedFiles {
   }
 
   /**
-   * Returns the files that have stored one of the input's sample rows, each with the line of such a
-   * row. An empty name stands for the rows without a source.
+   * Returns the earlier files from which the table has one of the input's sample rows, each with
+   * the line of such a row. An empty name stands for the rows without a source.
    */
   async sharedBy(input: UnrecordedInput): Promise<ReadonlyMap<string, number>> {
     if (this.#near(input).length === 0) return new Map();

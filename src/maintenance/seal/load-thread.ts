@@ -1,6 +1,7 @@
 /**
- * The entry point of a thread of bulk loads. It is a sealing thread that lowers its priority first,
- * because loading its code takes long enough to delay live requests.
+ * The entry point of a thread of bulk loads. It runs the same code as the thread that writes the
+ * memory store to objects. It lowers its priority first, because compiling that code takes long
+ * enough to delay live requests.
  */
 import { giveWay } from '../../host/threads/thread-priority.ts';
 

@@ -6,7 +6,7 @@
  *     unchanged row group or chunk of an existing object ─────────┘
  *
  * Keys, hidden strings, and the numbers of an object with many series or irregular times, are
- * encoded by encodePages() instead of the engine. Their chunks stay in memory unless they are large.
+ * encoded by encodePages() instead of the engine. Their chunks stay in memory while they fit.
  *
  * A column without any value is not in the object. Where a column has no value in a slice only, its
  * chunks are copies of one chunk of NULLs.

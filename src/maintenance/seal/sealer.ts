@@ -164,8 +164,10 @@ export class ThreadSealer implements Sealer {
 
   #start(): Thread {
     const { settings, memory, module, isForLoads = false } = this.#options;
-    const entry = isForLoads ? './load-thread.js' : './seal-thread.js';
-    const worker = new Worker(module ?? new URL(entry, import.meta.url), {
+    const entry = isForLoads
+      ? new URL('./load-thread.js', import.meta.url)
+      : new URL('./seal-thread.js', import.meta.url);
+    const worker = new Worker(module ?? entry, {
       workerData: {
         ...settings,
         abandon: this.#abandon.buffer,

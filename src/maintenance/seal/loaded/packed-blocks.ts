@@ -1,6 +1,7 @@
 /**
- * Compresses the blocks that a load keeps on the local disk. The ordinals of rows that are sorted
- * by series rise in equal steps, so their differences are compressed instead.
+ * Compresses the blocks that a load keeps on the local disk. Each row has an ordinal, which is its
+ * number in the order of arrival. Within a series these rise in nearly equal steps, so their
+ * differences are compressed instead.
  */
 import { type Compress, zstdDecoder } from '../../../codecs/parquet/api.ts';
 import { blockContents } from './load-protocol.ts';
@@ -21,7 +22,7 @@ export function packBlock(
   return compress(block, LEVEL, breaks);
 }
 
-/** Restores a block in memory of its exact size. */
+/** Restores a block into `block`, which must have exactly its original length. */
 export async function unpackBlock(packed: Uint8Array, rows: number, block: Uint8Array) {
   (await zstdDecoder())(packed, block.length, () => block);
   const { ordinals } = blockContents(block, rows);
