@@ -45,6 +45,15 @@ describe('TileIndex', () => {
     expect(oneTile.at(TABLE, (1n << 64n) - 1n, (1n << 63n) - 1n)?.id).toBe(1);
   });
 
+  test('looks for an entry no further than the first one that passes', () => {
+    const tested: unknown[] = [];
+    const passes = (entry: object) => tested.push(entry) === 3;
+    const index = chain(100);
+    expect(index.hasEntry(TABLE, { timeLo: nanos(500) }, passes)).toBe(true);
+    expect(tested).toEqual(index.within(TABLE, { timeLo: nanos(500), timeHi: nanos(530) }));
+    expect(index.hasEntry(TABLE, {}, () => false)).toBe(false);
+  });
+
   test('removes the tiles of a table, and of that table only', () => {
     const index = oneTile.withTable(8 as TableId, id(2)).withoutTable(TABLE);
     expect(index.within(TABLE)).toEqual([]);

@@ -43,6 +43,7 @@ import {
   objectsIn,
   partitioned,
   replaceLeaf,
+  someLeaf,
   subtreeOf,
   type TileTree,
   tilesIn,
@@ -184,6 +185,20 @@ export class TileIndex {
     const tree = this.#trees.get(table);
     const whole = { ...WHOLE_PLANE, ...range };
     return tree !== undefined && overlap(whole, WHOLE_PLANE) ? entriesOf(tree, whole) : NO_ENTRIES;
+  }
+
+  /** Whether one of the entries() passes the test. It looks no further than the first that does. */
+  hasEntry(
+    table: TableId,
+    range: Partial<Rectangle>,
+    passes: (entry: Tile | Manifest) => boolean,
+  ): boolean {
+    const tree = this.#trees.get(table);
+    const whole = { ...WHOLE_PLANE, ...range };
+    if (tree === undefined || !overlap(whole, WHOLE_PLANE)) return false;
+    return someLeaf(tree, whole, (node) =>
+      passes(node.kind === 'leaf' ? node.tile : node.manifest),
+    );
   }
 
   /** Like within(), but without the tiles in manifests, which have neither hot nor deleted rows. */

@@ -134,18 +134,31 @@ export function visitLeaves(
   range: Rectangle,
   visit: (node: TileLeaf | ManifestLeaf) => void,
 ): void {
+  someLeaf(tree, range, (node) => {
+    visit(node);
+    return false;
+  });
+}
+
+/** Tests the leaves in the order of visitLeaves(), and stops at the first that passes. */
+export function someLeaf(
+  tree: TileTree,
+  range: Rectangle,
+  passes: (node: TileLeaf | ManifestLeaf) => boolean,
+): boolean {
   const { spaceLo, spaceHi, timeLo, timeHi } = range;
-  if (spaceLo >= spaceHi || timeLo >= timeHi) return;
+  if (spaceLo >= spaceHi || timeLo >= timeHi) return false;
   const waiting: TileTree[] = [tree];
   for (let node = waiting.pop(); node !== undefined; node = waiting.pop()) {
     if (node.kind !== 'fork') {
-      visit(node);
+      if (passes(node)) return true;
       continue;
     }
     const alongSpace = node.axis === 'space';
     if ((alongSpace ? spaceHi : timeHi) > node.at) waiting.push(node.above);
     if ((alongSpace ? spaceLo : timeLo) < node.at) waiting.push(node.below);
   }
+  return false;
 }
 
 /** Puts `replacement`, a tree of the same rectangle, where the leaf of `tile` is. */

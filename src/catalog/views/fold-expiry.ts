@@ -13,10 +13,10 @@ import {
   allViewsOf,
   finalBins,
   finalityOf,
+  hasSealedRows,
   liveBins,
   type MaterializedView,
   pendingBins,
-  sealedSpans,
   timesOf,
 } from './materialized-views.ts';
 
@@ -29,7 +29,7 @@ export function foldExpiry(
   const [first] = times;
   if (first === undefined) return state;
   const table = tableOf(state, tile.table);
-  const hasRows = (gap: MsRange) => sealedSpans(state, table.id, gap).length > 0;
+  const hasRows = (gap: MsRange) => hasSealedRows(state, table.id, gap);
   const earlier = table.expired ?? [
     [EARLIEST_MS, Math.max(first[0], table.materialization?.sinceMs ?? -Infinity)],
   ];

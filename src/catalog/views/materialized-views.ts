@@ -18,7 +18,13 @@ import {
   withoutAll,
 } from '../../base/numbers/intervals.ts';
 import { EARLIEST_MS, floorMs, type MsRange, msRangeOf } from '../../base/time/ms-ranges.ts';
-import { generationsOf, type Tile, WHOLE_PLANE } from '../../tiles/api.ts';
+import {
+  generationsOf,
+  type Manifest,
+  type Rectangle,
+  type Tile,
+  WHOLE_PLANE,
+} from '../../tiles/api.ts';
 import type { CatalogState } from '../catalog-state.ts';
 import type { Retention, TableEntry } from '../tables/entries.ts';
 import { retentionHorizonMs } from '../tables/retention.ts';
@@ -130,7 +136,7 @@ export function ignoredBins(
 ): readonly MsRange[] {
   const { source, ignored = [], isDownsampled } = materialization;
   if (isDownsampled || !state.tables.has(source)) return [];
-  return ignored.filter((bins) => sealedSpans(state, source, bins).length > 0);
+  return ignored.filter((bins) => hasSealedRows(state, source, bins));
 }
 
 /** Returns the bins that await a refresh. */
@@ -278,17 +284,38 @@ function restorableTimes(state: State, { id, materialization }: TableEntry): rea
 export function sealedSpans(
   { tiles }: Pick<State, 'tiles'>,
   table: TableEntry['id'],
-  [from, until]: MsRange = [-Infinity, Infinity],
-): readonly { readonly range: MsRange; readonly rows: number }[] {
-  const nanos = (ms: number) => (BigInt(ms) * 1_000_000n) as typeof WHOLE_PLANE.timeLo;
-  const entries = tiles.entries(table, {
+  range: MsRange = [-Infinity, Infinity],
+): readonly SealedSpan[] {
+  const entries = tiles.entries(table, timesIn(range));
+  return [...entries.manifests, ...entries.tiles].flatMap((entry) => spansIn(entry, range));
+}
+
+/** Whether there are any sealedSpans(). Its cost does not grow with their number. */
+export function hasSealedRows(
+  { tiles }: Pick<State, 'tiles'>,
+  table: TableEntry['id'],
+  range: MsRange,
+): boolean {
+  return tiles.hasEntry(table, timesIn(range), (entry) => spansIn(entry, range).length > 0);
+}
+
+interface SealedSpan {
+  readonly range: MsRange;
+  readonly rows: number;
+}
+
+function timesIn([from, until]: MsRange): Partial<Rectangle> {
+  const nanos = (ms: number) => (BigInt(ms) * 1_000_000n) as Rectangle['timeLo'];
+  return {
     ...(Number.isFinite(from) && { timeLo: nanos(from) }),
     ...(Number.isFinite(until) && { timeHi: nanos(until) }),
-  });
-  const offloaded = entries.manifests.flatMap(({ totals: { times, rows } }) =>
-    times === undefined ? [] : { minTime: times.oldest, maxTime: times.newest, rows },
-  );
-  return [...offloaded, ...entries.tiles.flatMap(({ objects }) => objects)]
+  };
+}
+
+function spansIn(entry: Tile | Manifest, [from, until]: MsRange): readonly SealedSpan[] {
+  const offloaded = ({ times, rows }: Manifest['totals']) =>
+    times === undefined ? [] : [{ minTime: times.oldest, maxTime: times.newest, rows }];
+  return ('totals' in entry ? offloaded(entry.totals) : entry.objects)
     .map(({ minTime, maxTime, rows }) => {
       return { range: [floorMs(minTime), floorMs(maxTime) + 1] as const, rows };
     })

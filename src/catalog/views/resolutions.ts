@@ -17,8 +17,8 @@ import {
   backfilledBins,
   downsampledViews,
   finalBins,
+  hasSealedRows,
   type MaterializedView,
-  sealedSpans,
 } from './materialized-views.ts';
 import type { PlannedView } from './planned-view.ts';
 import { binsAround } from './view-bins.ts';
@@ -61,7 +61,7 @@ export function resolutionsOf(
   const suited = views.filter(({ materialization }) => suitsEstimate(materialization.binMs));
   const lost = table.expired ?? all.flatMap(({ materialization }) => finalBins(materialization));
   const gone = withoutAll([wanted], withoutAll([retained], lost));
-  const hasRows = ({ view, times }: ViewTimes) => sealedSpans(state, view.id, times).length > 0;
+  const hasRows = ({ view, times }: ViewTimes) => hasSealedRows(state, view.id, times);
   const backfilled = unionOf(views.flatMap((view) => backfilledBins(state, view, nowMs)));
   const raw = [...backfilled];
   const assigned: ViewTimes[] = [];
@@ -80,7 +80,7 @@ export function resolutionsOf(
   const missed = withoutAll(gone, [...raw, ...assigned.map(timesOf)]);
   const hasMissed = (view: MaterializedView) =>
     withoutAll(missed, absentFrom(view, nowMs)).some(
-      (times) => hasRows({ view, times }) || sealedSpans(state, table.id, times).length > 0,
+      (times) => hasRows({ view, times }) || hasSealedRows(state, table.id, times),
     );
   return {
     // Samples can take the place of a bin's rows only if all of them are read.
