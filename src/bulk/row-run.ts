@@ -68,8 +68,12 @@ export class RowRun {
     return end;
   }
 
-  /** Copies the batch. Only its valid rows from `from` to before `until` count. */
+  /**
+   * Copies the batch. Only its valid rows from `from` to before `until` count. The run must have
+   * room for it, unless that range is empty.
+   */
   add(batch: BatchRows, from: number, until: number): void {
+    if (from === until) return;
     const { reader, columnIds, appended, textBytes } = batch;
     const { rows } = reader;
     const bytes = blockBytesOf(reader);
