@@ -51,7 +51,7 @@ export interface LoadBatch {
 const RUN_OBJECTS_MAX = 32;
 /** A turn of the event loop that takes longer than this has done other work. */
 const IDLE_TURN_MS = 0.1;
-/** After so many turns, a load continues even on a busy thread. */
+/** After this many turns, a load continues even on a busy thread. */
 const YIELDED_TURNS_MAX = 8;
 const DEFAULT_SETTINGS: LoadSettings = {
   load: '',
