@@ -1,6 +1,6 @@
 /**
- * Encodes the series dictionary of a column batch (column-format.ts). In a large fleet nearly every
- * row has another series than the others of its batch, so a series is added without any allocation.
+ * Encodes the series dictionary of a column batch (column-format.ts). In a large fleet, nearly all
+ * rows of a batch belong to different series. Adding a series therefore must not allocate memory.
  */
 import { copyBytes, dataViewOf } from '../../base/bytes/byte-ranges.ts';
 import { COLUMN_BATCH_SERIES_BYTES_MAX } from '../../base/limits/batch-load.ts';
@@ -9,7 +9,10 @@ import type { BuiltRecord } from './built-record.ts';
 const ASCII_MAX = 0x7f;
 /** Encoded series share memory in chunks of this size. A chunk lives as long as any of them. */
 const CHUNK_BYTES = 8192;
-/** Room after a list for the next series' length. copyBytes() is also slow near the end of a buffer. */
+/**
+ * Unused bytes at the end of a list's buffer. Two hold the length prefix of the next series. The
+ * others keep copyBytes() away from the end, where V8 would stop optimizing it.
+ */
 const SPARE_BYTES = 256;
 const encoder = new TextEncoder();
 
@@ -19,7 +22,7 @@ let dictionaries = 0;
 /** Builds a series dictionary. It may list a series more than once. */
 export class SeriesList {
   count = 0;
-  /** The size of the complete series. */
+  /** The total bytes of all series that have been closed. */
   size = 0;
   #id = ++dictionaries;
   #bytes = new Uint8Array(1024);
@@ -64,7 +67,7 @@ export class SeriesList {
     return this.count++;
   }
 
-  /** Returns the index of a series that is not too large, and adds it if necessary. */
+  /** Returns the index of the series, and adds it if it is new. The caller checks `isTooLarge`. */
   indexOf(series: EncodedSeries): number {
     if (series.dictionary === this.#id) return series.index;
     this.#reserve(series.length);
@@ -90,7 +93,7 @@ const open = { chunk: new DataView(new ArrayBuffer(0)), used: 0 };
 
 /** A measure name with dimensions. All rows of a series should share one object. */
 export class EncodedSeries {
-  /** The place of its strings. They are empty if the series is too large to be sent. */
+  /** Its encoding is `length` bytes at `offset` in `chunk`. A length of 0 means it is too large. */
   readonly chunk: DataView = open.chunk;
   readonly offset: number = 0;
   readonly length: number = 0;

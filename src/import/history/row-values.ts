@@ -25,7 +25,7 @@ export function namedValues(record: BuiltRecord): readonly NamedValue[] {
   ];
 }
 
-/** Numbers get one spelling, because a column of doubles may have been given integers. */
+/** Equal numbers get the same text, so that `1` in a file equals `1.0` in a column of doubles. */
 export function rowValues(
   time: bigint,
   measureName: string,
@@ -40,9 +40,9 @@ export function rowValues(
 }
 
 /**
- * Whether `row` looks like `stored` after another export that has added or renamed columns. Each
- * stored value must be in the column of the same name, or else in a new column. At least one column
- * must have kept its name.
+ * Whether `row` looks like `stored`, from a file that the user has generated again with added or
+ * renamed columns. Each stored value must be in the column of the same name, or else in a new
+ * column. At least one column must have kept its name.
  */
 export function restates(row: RowValues, stored: RowValues): boolean {
   if (row.time !== stored.time || row.measureName !== stored.measureName) return false;

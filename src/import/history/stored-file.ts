@@ -1,6 +1,6 @@
 /**
  * Compares all rows of an input with the rows that a table has from one earlier import. This proves
- * that the input continues an import of release 0.6.0, for which the table has no hash of all rows.
+ * that the input continues an import made by release 0.6.0, which stored no hash of all its rows.
  */
 import { hash53 } from '../../base/bytes/hash.ts';
 import { type BuiltRecord, recordsOf } from '../../codecs/columns/api.ts';
@@ -19,8 +19,8 @@ export interface StoredFile {
 const QUERY_ROWS = 50_000;
 
 /**
- * Resolves with whether the input begins with the stored rows of the file. Its rows outside their
- * span do not count, because they may have expired.
+ * Resolves with whether the input begins with the stored rows of the file. Input rows whose times
+ * lie outside `span` are ignored, because their stored copies may have expired.
  */
 export async function hasStoredRows(
   batches: AsyncIterable<Batch>,

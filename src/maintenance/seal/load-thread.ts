@@ -1,7 +1,7 @@
 /**
- * The entry point of a thread of bulk loads. It runs the same code as the thread that writes the
- * memory store to objects. It lowers its priority first, because compiling that code takes long
- * enough to delay live requests.
+ * The entry point of a thread that sorts the rows of bulk loads and writes them as Parquet objects.
+ * That code is in seal-thread.ts. This file lowers the thread's priority before importing it,
+ * because compiling it takes long enough to delay live requests.
  */
 import { giveWay } from '../../host/threads/thread-priority.ts';
 
