@@ -50,7 +50,9 @@ async function openSide(seed: number, kind: (typeof KINDS)[number], rowsMin: num
     ...(kind === 'partitioned' && { partitionKey }),
   });
   if (kind === 'append-only') await own.updateTable({ ...NAME, traits: { isAppendOnly: true } });
-  const loads = world.newBulkLoads({ ...SMALL_LOADS, runBytesMax: 64 * 1024, rowsMin });
+  // The rows of an object fit into the larger memory. With the smaller one, it ends a run.
+  const runBytesMax = (seed % 2 === 0 ? 64 : 6) * 1024;
+  const loads = world.newBulkLoads({ ...SMALL_LOADS, runBytesMax, rowsMin });
   const rows = (sql: string) => openQuery(ground, world, { sql, kernels: true }).rows();
   return { ground, world, loads, rows, tableId: own.table(NAME).id };
 }
