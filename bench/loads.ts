@@ -39,7 +39,7 @@ import {
   writeHistory,
 } from './loads/files.ts';
 import { measureLiveRequests, measureThreshold } from './loads/side-effects.ts';
-import { importFiles, KEPT, rowsOf, runBatchLoad, settle, startServer } from './loads/tessera.ts';
+import { importFiles, rowsOf, runBatchLoad, settle, startServer } from './loads/tessera.ts';
 
 interface Step {
   readonly name: string;
@@ -55,6 +55,8 @@ const measures = TABLES[textFlag('table') ?? 'readings'];
 const order = (textFlag('order') ?? 'time') as History['order'];
 assert.ok(measures, `--table takes ${Object.keys(TABLES).join()}`);
 assert.ok(order in ORDERS, `--order takes ${Object.keys(ORDERS).join()}`);
+/** The copy is told its dimensions, as the peer is told its order. All strings would be dimensions. */
+const COPIED = "WITH (retention = 3650d, dimensions = ARRAY['device', 'site'])";
 const source = `SELECT time, device, site, ${measures.map(({ name }) => name).join(', ')} FROM bench.parquet`;
 
 console.log(`machine   ${describeMachine()}`);
@@ -129,7 +131,7 @@ function stepsOf(server: BenchServer, dataDir: string, history: History): readon
     },
     {
       name: 'CREATE TABLE AS',
-      run: () => rowsOf(server, `CREATE TABLE bench.copied ${KEPT} AS ${source}`),
+      run: () => rowsOf(server, `CREATE TABLE bench.copied ${COPIED} AS ${source}`),
       ...loading('copied', source),
     },
     {

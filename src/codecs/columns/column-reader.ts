@@ -21,6 +21,10 @@ import {
 /** Bytes that are validated between two pauses, which is at most a few milliseconds of work. */
 const BYTES_PER_STEP = 64 * 1024;
 
+/** The number of bits that are set in each byte. */
+const SET_BITS = new Uint8Array(256);
+for (let byte = 1; byte < 256; byte++) SET_BITS[byte] = SET_BITS[byte >> 1]! + (byte & 1);
+
 const NO_TEXTS = new Int32Array(0);
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
@@ -157,9 +161,10 @@ export class ColumnReader {
   }
 
   #countValues(bitmapAt: number): number {
-    const column = { bitmapAt };
-    let values = 0;
-    for (let row = 0; row < this.rows; row++) if (this.hasValue(column, row)) values++;
+    const { bytes, rows } = this;
+    const end = bitmapAt + (rows >> 3);
+    let values = rows % 8 === 0 ? 0 : SET_BITS[bytes[end]! & ((1 << (rows % 8)) - 1)]!;
+    for (let at = bitmapAt; at < end; at++) values += SET_BITS[bytes[at]!]!;
     return values;
   }
 

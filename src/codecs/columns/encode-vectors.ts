@@ -116,9 +116,10 @@ function presentCells(cells: Int32Array, hasValue: Uint8Array): Int32Array {
   const present = new Int32Array(cells.length);
   let end = 0;
   for (let row = 0; row < hasValue.length; row++) {
-    if (hasValue[row] === 0) continue;
-    present[end++] = cells[2 * row]!;
-    present[end++] = cells[2 * row + 1]!;
+    // The next row overwrites a NULL, which saves a branch that could not be predicted.
+    present[end] = cells[2 * row]!;
+    present[end + 1] = cells[2 * row + 1]!;
+    end += 2 * hasValue[row]!;
   }
   return present.subarray(0, end);
 }

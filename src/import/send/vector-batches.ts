@@ -42,6 +42,7 @@ const SLICE_ROWS_MIN = 32;
 const SHORT_TEXT_MAX = 21_845;
 const NULL_MARK = 0xff;
 const RECENT_ROWS_BITS = 14;
+const REPEATED_TEXTS_BITS = 10;
 
 /** Returns the number of rows that are done if the others have to be read one at a time. */
 export async function* vectorBatches(
@@ -208,7 +209,18 @@ class SliceConverter {
     const hasValue = new Uint8Array(until - from);
     const texts: string[] = [];
     const firstRows = new Map<string, number>();
+    const repeats = source?.vector?.kind === 'text' ? new RepeatedTexts(source.vector) : undefined;
+    const repeat = (at: number, earlier: number): void => {
+      cells[2 * at] = cells[2 * earlier]!;
+      cells[2 * at + 1] = cells[2 * earlier + 1]!;
+      hasValue[at] = hasValue[earlier]!;
+    };
     for (let at = 0; source !== undefined && at < hasValue.length; at++) {
+      const earlier = repeats?.earlierThan(from + at) ?? -1;
+      if (earlier >= 0) {
+        repeat(at, earlier - from);
+        continue;
+      }
       const cell = source.cellAt(from + at);
       if (cell === null) continue;
       if (typeof cell === 'number' && field.hasPlainNumbers && type === 'DOUBLE') {
@@ -219,9 +231,7 @@ class SliceConverter {
       const text = cellOf(cell)!;
       const first = firstRows.get(text);
       if (first !== undefined) {
-        cells[2 * at] = cells[2 * first]!;
-        cells[2 * at + 1] = cells[2 * first + 1]!;
-        hasValue[at] = hasValue[first]!;
+        repeat(at, first);
         continue;
       }
       firstRows.set(text, at);
@@ -357,6 +367,26 @@ class RecentRows {
     for (let key = 0; key < this.#keys.length; key++)
       hash = Math.imul(hash + this.#keys[key]![2 * row]!, 0x9e3779b1);
     return hash >>> (32 - RECENT_ROWS_BITS);
+  }
+}
+
+/** Finds rows with the same entry of a dictionary, or with a NULL, without decoding their strings. */
+class RepeatedTexts {
+  readonly #cells: Int32Array;
+  /** The last row whose string began at an offset with these lowest bits, or -1. */
+  readonly #rows = new Int32Array(2 ** REPEATED_TEXTS_BITS).fill(-1);
+
+  constructor({ cells }: NonNullable<SourceVector['vector']>) {
+    this.#cells = cells;
+  }
+
+  /** Returns an earlier argument whose row has the same cell, or -1. Only a NULL begins at 0. */
+  earlierThan(row: number): number {
+    const start = this.#cells[2 * row]!;
+    const slot = start & (this.#rows.length - 1);
+    const earlier = this.#rows[slot]!;
+    this.#rows[slot] = row;
+    return earlier >= 0 && this.#cells[2 * earlier] === start ? earlier : -1;
   }
 }
 

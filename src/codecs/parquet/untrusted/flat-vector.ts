@@ -7,6 +7,7 @@ import { joined } from '../../../base/bytes/bytes.ts';
 import { sumOf } from '../../../base/numbers/arithmetic.ts';
 import { multiplyInt64 } from '../../../base/numbers/int64.ts';
 import { decimalScale } from './decimals.ts';
+import { countLevels } from './page-values.ts';
 
 export interface FlatVector {
   /** Timestamps are in nanoseconds. */
@@ -68,7 +69,7 @@ export function flatVector(
   let first = 0;
   for (const page of pages) {
     const levels = page.levels();
-    const values = levels?.reduce((sum, level) => sum + level, 0) ?? page.count;
+    const values = levels === undefined ? page.count : countLevels(levels, 1);
     const into = cells.subarray(2 * first, 2 * (first + values));
     if (page.encoding !== 'PLAIN') lookUp(page, entries, into);
     else if (!readPlain(page, layout, into, texts)) return undefined;
@@ -201,11 +202,17 @@ function bitsAt(view: DataView, at: number, shift: number, width: number): numbe
   return Math.floor(bits / 2 ** shift);
 }
 
-/** Moves the values, which are at the start of `cells`, to their rows. */
+/**
+ * Moves the values, which are at the start of `cells`, to their rows, and sets the other rows to
+ * zero. It masks them, because the processor could not predict a branch on NULLs.
+ */
 function spread(cells: Int32Array, levels: Uint8Array, values: number): void {
-  for (let row = levels.length - 1, value = values - 1; value < row; row--) {
-    const hasValue = levels[row] === 1;
-    cells[2 * row] = hasValue ? cells[2 * value]! : 0;
-    cells[2 * row + 1] = hasValue ? cells[2 * value-- + 1]! : 0;
+  let [row, value] = [levels.length - 1, values - 1];
+  for (; value >= 0 && value < row; row--) {
+    const mask = 0 - levels[row]!;
+    cells[2 * row] = cells[2 * value]! & mask;
+    cells[2 * row + 1] = cells[2 * value + 1]! & mask;
+    value += mask;
   }
+  if (value < 0) cells.fill(0, 0, 2 * (row + 1));
 }

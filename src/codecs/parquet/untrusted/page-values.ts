@@ -53,7 +53,14 @@ export function countDefined(
   count: number,
 ): number {
   const levels = levelsOf({ view, offset: offset + 4 }, levelMax, count);
-  return levels?.reduce((sum, level) => sum + Number(level === levelMax), 0) ?? count;
+  return levels === undefined ? count : countLevels(levels, levelMax);
+}
+
+/** Counts the levels that equal `level`. The methods of typed arrays would take ten times as long. */
+export function countLevels(levels: Uint8Array, level: number): number {
+  let count = 0;
+  for (let at = 0; at < levels.length; at++) count += ((levels[at]! ^ level) - 1) >>> 31;
+  return count;
 }
 
 /** Decodes checked levels. Returns undefined if they are one run of the highest level. */
@@ -67,7 +74,8 @@ export function levelsOf(
   if (readVarInt(run) === 2 * count && view.getUint8(run.offset) === levelMax) return undefined;
   const levels = new Uint8Array(count);
   readRleBitPackedHybrid({ view, offset }, bitWidth(levelMax), levels, view.byteLength - offset);
-  if (levels.some((level) => level > levelMax)) throw new RangeError('a level is too high');
+  for (let at = 0; at < count; at++)
+    if (levels[at]! > levelMax) throw new RangeError('a level is too high');
   return levels;
 }
 

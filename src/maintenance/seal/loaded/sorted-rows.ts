@@ -100,7 +100,7 @@ export class SortedRows {
       if (valueBytes === 8) copyCells(reader.view, valuesAt, present, cells);
       else
         copyCodes(reader.view, { valuesAt, valueBytes, add: firstCodes.at(-1)! }, present, cells);
-      if (hasValue) for (const position of present) if (position >= 0) hasValue[position] = 1;
+      if (hasValue) markRows(present, hasValue);
       firstCodes.push(firstCodes.at(-1)! + textRanges.length / 2);
     }
     const utf8Of = (code: number): Uint8Array => {
@@ -200,11 +200,19 @@ function areAscending(times: Int32Array, from: number, until: number): boolean {
 }
 
 /** Returns the positions of the rows that have a value, which are all that a column stores. */
-function withValues(reader: ColumnReader, column: BatchColumn, positions: Int32Array): Int32Array {
+function withValues({ bytes }: ColumnReader, column: BatchColumn, positions: Int32Array) {
   const present = new Int32Array(column.values);
-  for (let row = 0, count = 0; count < present.length; row++)
-    if (reader.hasValue(column, row)) present[count++] = positions[row]!;
+  const { bitmapAt } = column;
+  for (let row = 0, count = 0; count < present.length; row++) {
+    present[count] = positions[row]!;
+    count += (bytes[bitmapAt + (row >> 3)]! >> (row & 7)) & 1;
+  }
   return present;
+}
+
+function markRows(positions: Int32Array, isMarked: Uint8Array): void {
+  for (let at = 0; at < positions.length; at++)
+    if (positions[at]! >= 0) isMarked[positions[at]!] = 1;
 }
 
 function copyCells(view: DataView, valuesAt: number, positions: Int32Array, cells: Int32Array) {
