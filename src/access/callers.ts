@@ -15,6 +15,7 @@ import { systemClock } from '../host/clock.ts';
 import type { AccessKey } from '../host/credentials.ts';
 import type { Logger } from '../host/logger.ts';
 import { systemRandom } from '../host/random.ts';
+import { foreignRestrictionsIn } from './check-policy.ts';
 import type { CallerOf } from './origin.ts';
 import { MalformedPolicy } from './policy/malformed-policy.ts';
 import { Permissions } from './policy/permissions.ts';
@@ -120,6 +121,8 @@ export class Callers {
         "a user's key is unusable: the access keys that could decrypt its secret were removed",
       );
     }
+    for (const found of foreignRestrictionsIn(catalog))
+      this.#options.logger?.warn(found, 'a policy has a restriction that never applies');
     this.#userManager = users;
     this.#policies = new SharedPolicies({ catalog, clock: systemClock, untilKnown });
   }

@@ -115,7 +115,7 @@ export class SharedPolicies {
   async create(accountId: string, policy: NewPolicy): Promise<FoundPolicy> {
     const { document, ...about } = policy;
     requireNames({ policy: policy.name, path: policy.path });
-    checkPolicy(document);
+    checkPolicy(document, accountId);
     const createdMs = this.#nowMs();
     const created: SharedPolicy = {
       ...about,
@@ -156,7 +156,7 @@ export class SharedPolicies {
     arn: string,
     { document, isInUse }: { readonly document: string; readonly isInUse: boolean },
   ): Promise<PolicyVersion> {
-    checkPolicy(document);
+    checkPolicy(document, accountId);
     const createdMs = this.#nowMs();
     const changed = await this.#change(accountId, arn, (policy) => {
       if (policy.versions.length >= POLICY_VERSIONS_MAX) {

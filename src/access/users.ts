@@ -140,7 +140,7 @@ export class Users {
     { name, document }: { readonly name: string; readonly document: string },
   ): Promise<void> {
     requireNames({ policy: name });
-    checkPolicy(document);
+    checkPolicy(document, accountId);
     await this.#change(accountId, user, (present) => {
       const others = present.policies.filter((policy) => policy.name !== name);
       return withinLimit({ ...present, policies: [...others, { name, document }] });

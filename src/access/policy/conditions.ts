@@ -18,6 +18,8 @@ import { TextPattern } from './text-pattern.ts';
 export interface Condition {
   /** The keys of the facts that the condition depends on. */
   readonly keys: readonly FactKey[];
+  /** Present if the value of the first key has to match one of these patterns. */
+  readonly oneOf?: readonly string[] | undefined;
   holds(facts: Facts): boolean;
 }
 
@@ -110,6 +112,7 @@ function conditionOf(key: FactKey, values: readonly string[], context: ParseCont
   const ifNone = quantifier === undefined ? isNegated || ifExists !== undefined : wantsAll;
   return {
     keys: [key, ...(test.keys ?? [])],
+    oneOf: isNegated ? undefined : values,
     holds(facts) {
       const given = facts(key) ?? [];
       if (given.length === 0) return ifNone || ifExists !== undefined;

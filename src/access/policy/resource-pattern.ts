@@ -13,12 +13,16 @@ import { MalformedPolicy } from './malformed-policy.ts';
 import { TextPattern } from './text-pattern.ts';
 
 const PARTS = 6;
+/** The services whose resources a server has. */
+export const SERVICES = ['timestream', 'iam', 's3'];
+const noFacts = () => undefined;
 
 export class ResourcePattern {
   /** Undefined for `*`, which matches every resource, and actions that have none. */
   readonly #parts:
     | { readonly service: TextPattern; readonly account: TextPattern; readonly end: TextPattern }
     | undefined;
+  readonly #account: string;
   readonly keys: readonly FactKey[];
 
   /** Throws MalformedPolicy. */
@@ -35,6 +39,7 @@ export class ResourcePattern {
           'arn:aws:timestream:*:*:database/NAME/table/NAME.',
       );
     }
+    this.#account = account;
     this.#parts = isAll
       ? undefined
       : {
@@ -44,6 +49,17 @@ export class ResourcePattern {
         };
     const { service: a, account: b, end: c } = this.#parts ?? {};
     this.keys = [a, b, c].flatMap((part) => part?.keys ?? []);
+  }
+
+  /** Whether it may name a resource of a service that a server has. */
+  get isServed(): boolean {
+    return SERVICES.some((name) => this.#parts?.service.matches(name, noFacts) ?? true);
+  }
+
+  /** Returns its account if that rules out all resources of the given one. */
+  otherAccount(accountId: string): string | undefined {
+    const isOther = /\d/.test(this.#account) && !this.#parts?.account.matches(accountId, noFacts);
+    return isOther && this.#parts?.account.keys.length === 0 ? this.#account : undefined;
   }
 
   matches(
