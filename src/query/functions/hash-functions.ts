@@ -5,6 +5,7 @@
 import { Buffer } from 'node:buffer';
 import { createHash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
+import { xxHash64 } from '../../base/bytes/xxhash64.ts';
 import { defineFunctions } from './define-functions.ts';
 
 const bytesOf = (hex: string) => Buffer.from(hex, 'hex');
@@ -36,12 +37,20 @@ function toBigEndian(value: bigint, bytes: number): string {
     .padStart(2 * bytes, '0');
 }
 
+const hashHalves = new Int32Array(2);
+const hash = new BigInt64Array(hashHalves.buffer);
+
+function hashOf({ buffer, byteOffset, length }: Uint8Array): bigint {
+  xxHash64(new DataView(buffer, byteOffset, length), 0, length, hashHalves);
+  return hash[0]!;
+}
+
 /** Bytes are passed and returned as hexadecimal strings. */
 export const hashFunctions = defineFunctions({
   'fn_hex_sha512(varchar) -> varchar': (hex) =>
     createHash('sha512').update(bytesOf(hex)).digest('hex'),
-  'fn_hex_xxhash64(varchar) -> varchar': (hex) =>
-    xxhash64(bytesOf(hex)).toString(16).padStart(16, '0'),
+  'fn_hex_xxhash64(varchar) -> varchar': (hex) => toBigEndian(hashOf(bytesOf(hex)), 8),
+  'fn_text_xxhash64(varchar) -> bigint': (text) => hashOf(Buffer.from(text)),
   // Invalid UTF-8 becomes replacement characters, as in Trino.
   'fn_hex_text(varchar) -> varchar': (hex) => bytesOf(hex).toString('utf8'),
   'fn_hex_base64url(varchar) -> varchar': (hex) => bytesOf(hex).toString('base64url'),
@@ -53,63 +62,3 @@ export const hashFunctions = defineFunctions({
   'fn_from_big_endian(varchar, integer) -> bigint': fromBigEndian,
   'fn_to_big_endian(bigint, integer) -> varchar': toBigEndian,
 });
-
-/**
- * XXH64 with seed 0: four lanes over 32-byte stripes, then words of 8, 4 and 1 byte, then a final
- * mix. All arithmetic is modulo 2^64, little-endian.
- */
-const P1 = 0x9e3779b185ebca87n;
-const P2 = 0xc2b2ae3d27d4eb4fn;
-const P3 = 0x165667b19e3779f9n;
-const P4 = 0x85ebca77c2b2ae63n;
-const P5 = 0x27d4eb2f165667c5n;
-
-const STRIPE = 32;
-
-function wrap(value: bigint): bigint {
-  return BigInt.asUintN(64, value);
-}
-
-function rotate(value: bigint, bits: bigint): bigint {
-  return wrap((value << bits) | (value >> (64n - bits)));
-}
-
-function round(lane: bigint, word: bigint): bigint {
-  return wrap(rotate(wrap(lane + word * P2), 31n) * P1);
-}
-
-function merged(hash: bigint, lane: bigint): bigint {
-  return wrap((hash ^ round(0n, lane)) * P1 + P4);
-}
-
-export function xxhash64(bytes: Uint8Array): bigint {
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  const length = bytes.byteLength;
-  let at = 0;
-  let hash = P5;
-  if (length >= STRIPE) {
-    let [a, b, c, d] = [wrap(P1 + P2), P2, 0n, wrap(-P1)];
-    for (; at + STRIPE <= length; at += STRIPE) {
-      a = round(a, view.getBigUint64(at, true));
-      b = round(b, view.getBigUint64(at + 8, true));
-      c = round(c, view.getBigUint64(at + 16, true));
-      d = round(d, view.getBigUint64(at + 24, true));
-    }
-    hash = wrap(rotate(a, 1n) + rotate(b, 7n) + rotate(c, 12n) + rotate(d, 18n));
-    hash = [a, b, c, d].reduce(merged, hash);
-  }
-  hash = wrap(hash + BigInt(length));
-  for (; at + 8 <= length; at += 8) {
-    hash = wrap(rotate(hash ^ round(0n, view.getBigUint64(at, true)), 27n) * P1 + P4);
-  }
-  if (at + 4 <= length) {
-    hash = wrap(rotate(wrap(hash ^ (BigInt(view.getUint32(at, true)) * P1)), 23n) * P2 + P3);
-    at += 4;
-  }
-  for (; at < length; at++) {
-    hash = wrap(rotate(wrap(hash ^ (BigInt(view.getUint8(at)) * P5)), 11n) * P1);
-  }
-  hash = wrap((hash ^ (hash >> 33n)) * P2);
-  hash = wrap((hash ^ (hash >> 29n)) * P3);
-  return hash ^ (hash >> 32n);
-}

@@ -152,6 +152,10 @@ describe('casts of JSON', () => {
 describe('bytes, JSON and text', () => {
   test.each<[string, unknown]>([
     ["from_big_endian_64(xxhash64(CAST('' AS varbinary)))", -1205034819632174695n],
+    [
+      "to_big_endian_64(from_big_endian_64(xxhash64(to_utf8(rpad('ä', 50, 'x'))))) = xxhash64(to_utf8(rpad('ä', 50, 'x')))",
+      true,
+    ],
     ["to_hex(sha512(to_utf8('')))", /^CF83E1357EEFB8BD/],
     ["from_utf8(from_base64(to_base64(to_utf8('ä'))))", 'ä'],
     ["length(X'00ff')", 2n],

@@ -178,6 +178,8 @@ function callText(
   const isNull = operands.some(isWrittenNull);
   // DuckDB forgets the type of a NULL literal, and with it the type of the call.
   if (isNull && nulls === 'propagate') return literalText(null, type);
+  const hashed = hashedText(call);
+  if (hashed !== undefined) return `fn_text_xxhash64(${expressionText(hashed, context)})`;
   const args = operands.map((operand) => expressionText(operand, context));
   const types = { arguments: operands.map((operand) => operand.type), result: type };
   assert(lower.kind === 'sql', `${overload.name} is a scalar function`);
@@ -185,6 +187,18 @@ function callText(
   const called = nativeStringText(call, args[0] ?? '', general, context.fastPaths) ?? general;
   const text = isNull ? `CAST(${called} AS ${physicalType(type)})` : called;
   return overload.volatility === 'volatile' ? context.hoistVolatile(text) : text;
+}
+
+/**
+ * Returns `s` if the call is `from_big_endian_64(xxhash64(bytes of s))`, the usual way to turn a
+ * string into a number. One function computes that without converting the bytes four times.
+ */
+function hashedText(call: Expression): Expression | undefined {
+  const argumentOf = (each: Expression | undefined, name: string) =>
+    each?.kind === 'call' && each.overload.name === name ? each.arguments[0] : undefined;
+  const bytes = argumentOf(argumentOf(call, 'from_big_endian_64'), 'xxhash64');
+  const text = bytes?.kind === 'cast' ? bytes.value : argumentOf(bytes, 'to_utf8');
+  return text?.type.kind === 'varchar' ? text : undefined;
 }
 
 function castOf(expression: ExpressionOf<'cast'>, context: ExpressionContext): string {
