@@ -42,6 +42,12 @@ interface Layout {
 }
 
 const NANOS_PER_UNIT = { MILLIS: 1e6, MICROS: 1e3, NANOS: 1 } as const;
+const INT96_BYTES = 12;
+const JULIAN_DAY_OF_1970 = 2_440_588;
+const DAY_NANOS = 86_400_000_000_000n;
+/** Every time within these two limits fits 64 bits of nanoseconds. */
+const DAYS_FROM_1970_MAX = 106_000;
+const DAY_HIGH_HALF_MAX = Number(DAY_NANOS >> 32n);
 const SIGNED = /^(?:INT_\d+)?$/;
 const ASCII_MAX = 0x7f;
 const WORD_CODE_BITS_MAX = 25;
@@ -92,6 +98,7 @@ function layoutOf(element: SchemaElement): Layout | undefined {
   const { type, converted_type: converted = '', logical_type: logical } = element;
   if (decimalScale(element) !== undefined) return undefined;
   if (type === 'DOUBLE') return { kind: 'double', valueBytes: 8, factor: 1 };
+  if (type === 'INT96') return { kind: 'timestamp', valueBytes: INT96_BYTES, factor: 1 };
   if (type === 'BYTE_ARRAY')
     return converted === 'UTF8' || logical?.type === 'STRING'
       ? { kind: 'text', valueBytes: 0, factor: 1 }
@@ -114,11 +121,28 @@ function readPlain(
   texts: Uint8Array[],
 ): boolean {
   if (valueBytes === 0) return readTexts({ view, offset }, into, texts);
+  if (valueBytes === INT96_BYTES) return readInt96({ view, offset }, into);
   for (let value = 0, at = offset; 2 * value < into.length; value++, at += valueBytes) {
     const low = view.getInt32(at, true);
     into[2 * value] = low;
     into[2 * value + 1] = valueBytes === 8 ? view.getInt32(at + 4, true) : low >> 31;
     if (factor > 1 && !multiplyInt64(into, value, factor)) return false;
+  }
+  return true;
+}
+
+/** A value has the nanoseconds of its day, and then the Julian day. UNLOAD writes such timestamps. */
+function readInt96({ view, offset }: DataReader, into: Int32Array): boolean {
+  const times = new BigInt64Array(into.buffer, into.byteOffset, into.length / 2);
+  let [day, midnight] = [JULIAN_DAY_OF_1970, 0n];
+  for (let value = 0, at = offset; value < times.length; value++, at += INT96_BYTES) {
+    if (view.getInt32(at + 8, true) !== day) {
+      day = view.getInt32(at + 8, true);
+      if (Math.abs(day - JULIAN_DAY_OF_1970) > DAYS_FROM_1970_MAX) return false;
+      midnight = BigInt(day - JULIAN_DAY_OF_1970) * DAY_NANOS;
+    }
+    if (view.getUint32(at + 4, true) > DAY_HIGH_HALF_MAX) return false;
+    times[value] = BigInt.asIntN(64, midnight + view.getBigInt64(at, true));
   }
   return true;
 }
