@@ -15,6 +15,7 @@ export const LIMIT_MODULES = [
   'formats',
   'batch-load',
   'bulk',
+  'migration',
   'query',
   'promql',
   'unload',

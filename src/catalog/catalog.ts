@@ -112,6 +112,8 @@ export interface CreateScheduledQuery {
   readonly definition: ScheduledQueryDefinition;
   readonly tags?: readonly Tag[];
   readonly clientToken?: string;
+  /** Whether it runs only after it has been enabled. */
+  readonly isDisabled?: boolean;
 }
 
 /** A finished run of a scheduled query. */

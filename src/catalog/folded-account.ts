@@ -283,8 +283,13 @@ export class FoldedAccount implements AccountCatalog {
 
   async createScheduledQuery(request: CreateScheduledQuery): Promise<ScheduledQueryEntry> {
     const generated = { digits: randomHex(systemRandom, 8), atMs: this.#nowMs };
-    const state = await this.#change((state) =>
-      decideCreateScheduledQuery(state, request, generated),
+    const disable = (state: AccountState): Decision => {
+      const { id } = assertDefined(findScheduledQuery(state, request.definition.name), 'a query');
+      return decideSwitchScheduledQuery(state, id, { isEnabled: false, atMs: generated.atMs });
+    };
+    const state = await this.#change(
+      (state) => decideCreateScheduledQuery(state, request, generated),
+      request.isDisabled ? disable : undefined,
     );
     return assertDefined(
       findScheduledQuery(state, request.definition.name),
@@ -420,7 +425,10 @@ export class FoldedAccount implements AccountCatalog {
   }
 
   /** Commits an operation together with that of its marker table, or first without batches. */
-  async #change(decide: (state: AccountState) => Decision): Promise<AccountState> {
+  async #change(
+    decide: (state: AccountState) => Decision,
+    decideNext?: (after: AccountState) => Decision,
+  ): Promise<AccountState> {
     const { change, compatibility } = this.#options;
     const atMs = this.#nowMs;
     let second: typeof decide | undefined;
@@ -433,16 +441,13 @@ export class FoldedAccount implements AccountCatalog {
       const refusal = feature && compatibility.refusalOf(feature);
       if (refusal !== undefined) return refusal;
       const { account } = before;
-      const markers = decideMarkers({
-        operation,
-        before,
-        after: () => changedAccount(before, operation),
-        atMs,
-      });
-      if (markers && compatibility.allows('batches'))
-        return batchOf([operation, markers].map((each) => ({ ...each, account })));
-      if (markers)
-        second = (state) => decideMarkers({ operation, before, after: () => state, atMs });
+      const companionOf = (after: () => AccountState) =>
+        decideNext ? decideNext(after()) : decideMarkers({ operation, before, after, atMs });
+      const companion = companionOf(() => changedAccount(before, operation));
+      if (companion instanceof Error) return companion;
+      if (companion && compatibility.allows('batches'))
+        return batchOf([operation, companion].map((each) => ({ ...each, account })));
+      if (companion) second = (state) => companionOf(() => state);
       return { ...operation, account };
     });
     if (second !== undefined) await this.#change(second);

@@ -49,6 +49,9 @@ export interface ServerAddress {
   /** The contents of running.json, if this is the server running on the data directory. */
   readonly running: RunningServer | undefined;
   readonly dataDir: string;
+  /** Whether it is the second server of a command (two-servers.ts), which may have its own key. */
+  readonly isTarget?: true;
+  readonly key?: AccessKey | undefined;
 }
 
 /** Finds the server for an API. Throws CommandError if none is running on an explicit `--data`. */
@@ -93,8 +96,11 @@ export function printTarget({ url, urlSource }: ServerAddress): void {
   process.stderr.write(`Writing to ${address}${why}\n`);
 }
 
-export function queryClient(server: ServerAddress): TimestreamQueryClient {
-  const client = new TimestreamQueryClient(settings(server));
+export function queryClient(
+  server: ServerAddress,
+  retries: { readonly maxAttempts?: number } = {},
+): TimestreamQueryClient {
+  const client = new TimestreamQueryClient({ ...settings(server), ...retries });
   signAnyway(client.config, server);
   return client;
 }
@@ -110,7 +116,8 @@ export function writeClient(
 
 /** Creates an IAM client. The IAM API is served at the same address as the others. */
 export function iamClient(server: ServerAddress): IAMClient {
-  const client = new IAMClient({ ...settings(server), endpoint: server.url });
+  const endpoint = server.url !== REAL_SERVICE && { endpoint: server.url };
+  const client = new IAMClient({ ...settings(server), ...endpoint });
   signAnyway(client.config, server);
   return client;
 }
@@ -155,11 +162,14 @@ export function allowInstanceRole(): void {
 function settings(server: ServerAddress) {
   const { url, isDiscovered, running, dataDir } = server;
   const region = regionInUse();
-  if (url === REAL_SERVICE) return { region };
+  if (url === REAL_SERVICE) {
+    allowInstanceRole();
+    return { region };
+  }
   // Instance credentials are only valid for AWS, and looking them up elsewhere takes seconds.
   if (!needsInstanceRole) process.env[NO_METADATA] = 'true';
   const httpsAgent = agentFor(server);
-  const key = running ? (running.accessKey ?? NO_KEY) : keyInDirectory(dataDir);
+  const key = server.key ?? (running ? (running.accessKey ?? NO_KEY) : keyInDirectory(dataDir));
   return {
     region,
     // The SDK rejects a custom endpoint if FIPS or dual-stack endpoints are enabled.
@@ -172,7 +182,7 @@ function settings(server: ServerAddress) {
 }
 
 /** Returns the URL's host and port, with loopback names normalised. */
-function addressOf(url: string): string {
+export function addressOf(url: string): string {
   return URL.canParse(url)
     ? new URL(url).host.replace(/^(localhost|0\.0\.0\.0)\b/, '127.0.0.1')
     : url;

@@ -58,10 +58,13 @@ export function explainFailure(error: unknown, server: ServerAddress): CommandEr
     );
   }
   if (name === 'CredentialsProviderError' || name === 'UnrecognizedClientException') {
+    const variables = server.isTarget
+      ? 'TESSERA_ACCESS_KEY and TESSERA_SECRET_KEY'
+      : 'AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY';
     return new CommandError(
       EXIT.failed,
-      `the server at ${where} does not know this access key. Set AWS_ACCESS_KEY_ID and ` +
-        'AWS_SECRET_ACCESS_KEY to one of its keys, or specify its data directory with --data.',
+      `the server at ${where} does not know this access key. Set ${variables} ` +
+        'to one of its keys, or specify its data directory with --data.',
     );
   }
   if (name === 'UnknownOperationException') {

@@ -161,6 +161,7 @@ export interface HistoryFlags extends EndpointFlags {
   readonly match?: string;
   readonly header?: readonly string[];
   readonly progress?: string;
+  readonly report?: string;
 }
 
 export interface TimestreamFlags extends EndpointFlags {
@@ -168,5 +169,12 @@ export interface TimestreamFlags extends EndpointFlags {
   readonly only?: string;
   readonly from?: string;
   readonly work: string;
+  readonly report?: string;
+  readonly staging?: string;
+  readonly s3Endpoint?: string;
+  readonly users?: boolean;
+  readonly conflicts?: 'keep' | 'replace';
+  readonly dryRun?: boolean;
+  readonly cutOver?: boolean;
   readonly connections: string;
 }

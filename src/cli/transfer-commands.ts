@@ -147,25 +147,40 @@ function addStoring(files: Command): Command {
 
 function addTimestream(files: Command): void {
   withEndpoint(files.command('timestream'))
-    .description('copy databases and tables from an Amazon Timestream account')
+    .description('copy what is missing from an Amazon Timestream account, and verify the copy')
     .addHelpText(
       'before',
       examples(
-        'tessera import timestream',
+        'tessera import timestream --dry-run',
         'AWS_PROFILE=work AWS_REGION=eu-west-1 tessera import timestream --only plant,sales.orders',
+        'tessera import timestream --staging s3://my-staging --users',
+        'tessera import timestream --cut-over',
       ),
     )
     .option('--source <url>', 'source: aws, or the URL of a Timestream-compatible server', 'aws')
     .option('--only <names>', 'databases or database.table names to copy [default: all]')
     .option('--from <time>', 'only rows at or after this time, e.g. 2026-12-18')
+    .option('--dry-run', 'list what would be copied and scanned, without changing anything')
+    .option('--staging <location>', 's3://bucket/prefix through which large tables are unloaded')
+    .option('--s3-endpoint <url>', "store of --staging [default: the source's own, else Amazon S3]")
+    .option('--users', 'also copy the IAM users that may use Timestream, and give them new keys')
+    .addOption(
+      choice(
+        '--conflicts <choice>',
+        'what happens to rows for which a client has written other values here',
+        ['keep', 'replace'],
+      ),
+    )
+    .option('--cut-over', 'after a complete copy, run the missed scheduled queries and enable them')
     .option(
       '--work <directory>',
-      'directory for staging files and progress, used to resume',
+      'directory for staged rows, reports and new access keys',
       './timestream-import',
     )
+    .option('--report <file>', 'file for the report [default: <work>/report-<time>.json]')
     .option('--connections <count>', 'number of concurrent queries', '4')
     .action(async (flags: TimestreamFlags) => {
-      const { importTimestream } = await import('./transfer/timestream.ts');
+      const { importTimestream } = await import('./migrate/migrate.ts');
       await importTimestream(flags);
     });
 }
@@ -196,6 +211,7 @@ function addHistory(
       '--progress <file>',
       'progress file for resuming [default: <database>.<table>.history.json]',
     )
+    .option('--report <file>', 'also save the verdict as JSON')
     .action(async (flags: HistoryFlags) => {
       const { importHistory } = await import('./transfer/history/import-history.ts');
       await importHistory(store, flags);

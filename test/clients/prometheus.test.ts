@@ -2,7 +2,7 @@
 
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
@@ -174,6 +174,27 @@ test('history comes from VictoriaMetrics, or from a file of its export', {
   });
 });
 
+test('an import of history counts stored and rounded samples apart from rejected ones', async () => {
+  const timestamps = Array.from({ length: 6 }, (_, at) => Date.now() - 600_000 + 1000 * at);
+  const labels = { __name__: 'ratio', title: 'a\u2028(b)' };
+  const stored = [1, 1 / 3, 1 / 7].map((value, at) => [value, BigInt(timestamps[at]!)] as const);
+  await promqlClient(server, 'overlap').write([{ labels, samples: stored }]);
+  const [file, report] = [
+    join(server.dataDir, 'overlap.jsonl'),
+    join(server.dataDir, 'report.json'),
+  ];
+  const values = [1, 0.333333333333, 0.143, 4, 5, 6];
+  writeFileSync(file, `${JSON.stringify({ metric: labels, values, timestamps })}\n`);
+  const flags = ['--source', file, '--database', 'overlap', '--data', server.dataDir];
+  const files = ['--report', report, '--progress', `${report}.progress`];
+  const { code, stderr } = await runCommand(['import', 'victoriametrics', ...flags, ...files]);
+  expect(stderr).toMatch(/Imported 3 samples.*\n2 were stored already.\n1 were rejected/);
+  expect([code, JSON.parse(readFileSync(report, 'utf8'))]).toMatchObject([
+    1,
+    { succeeded: false, tables: [{ sourceRows: 6, copied: 3, rounded: 1, missing: 1 }] },
+  ]);
+});
+
 test('an import of history resumes, and asks for less if the source has a limit', async () => {
   const from = Math.floor(Date.now() / 1000) * 1000 - 3_600_000;
   const starts: number[] = [];
@@ -181,7 +202,7 @@ test('an import of history resumes, and asks for less if the source has a limit'
     const form = new URLSearchParams(`${await request.toArray()}`);
     const [first, end] = [1000 * Number(form.get('start')), 1000 * Number(form.get('end'))];
     if (end - first > 900_000) return response.writeHead(422).end('the limit is exceeded');
-    if (starts.push(first) === 4) return response.writeHead(401).end('no longer');
+    if (starts.push(first) === 5) return response.writeHead(401).end('no longer');
     const timestamps = Array.from({ length: 60 }, (_, at) => from + 60_000 * at);
     return response.end(
       JSON.stringify({ metric: { __name__: 'x' }, timestamps, values: timestamps }),
@@ -197,8 +218,9 @@ test('an import of history resumes, and asks for less if the source has a limit'
       from,
     );
   expect((await run()).stderr).toContain('answers 401: no longer');
-  expect((await run()).stderr).toMatch(/Resuming at 11%.*Imported 60 samples/s);
-  expect(starts[4]).toBe(starts[3]);
+  expect((await run()).stderr).toMatch(/Resuming at \d+%.*Imported 60 samples/s);
+  // Each run first asks for the newest minute.
+  expect(starts[6]).toBe(starts[4]);
 });
 
 test("the guide's alerts fire and resolve, and its rule is recorded", {

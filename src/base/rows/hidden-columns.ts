@@ -11,11 +11,13 @@
  *
  * They are in no schema, so `SELECT *` does not return them, they do not count against limits, and
  * row comparisons ignore them. DELETE and UNDELETE can reference the first two, which make it
- * possible to undo a load, and queries the others. Their names are reserved.
+ * possible to undo a load. Queries can read the last two, and the first one as `ts:load`. All these
+ * names are reserved.
  */
 import type { StoredType } from '../types.ts';
 
 export const LOAD_COLUMN_NAME = 'ts_load';
+export const QUERIED_LOAD_COLUMN_NAME = 'ts:load';
 export const REPLACED_COLUMN_NAME = 'ts_replaced_by';
 export const ARRIVAL_COLUMN_NAME = 'ts:arrival';
 export const SOURCE_COLUMN_NAME = 'ts:source';

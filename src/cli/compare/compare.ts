@@ -6,22 +6,17 @@ import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { addressFor } from '../../cells/api.ts';
-import { findServer } from '../client.ts';
-import { CommandError, EXIT, exitWith } from '../exit.ts';
+import { EXIT } from '../exit.ts';
 import { endpointLines } from '../export-lines.ts';
 import type { CompareFlags } from '../flags.ts';
+import { twoServers } from '../two-servers.ts';
 import { type Comparison, RequestMirror } from './request-mirror.ts';
 
 const TYPE = { 'Content-Type': 'application/x-amz-json-1.0' };
 const STATEMENT_CHARACTERS_MAX = 200;
 
 export async function compare(flags: CompareFlags): Promise<void> {
-  const first = findServer({ endpoint: flags.source, data: flags.data }, 'QUERY');
-  const second = findServer(flags, 'QUERY');
-  if (first.url === second.url) {
-    const message = `both sides are ${first.url}; name the other one with --source or --endpoint`;
-    exitWith(new CommandError(EXIT.usage, message));
-  }
+  const { source: first, target: second } = twoServers(flags, 'QUERY');
   const counts = { equal: 0, different: 0 };
   const sides = new RequestMirror(first, second, (comparison) => report(comparison, counts));
   const server = createServer((request, response) => void handleRequest(request, response, sides));

@@ -9,6 +9,7 @@
 import * as queries from '@aws-sdk/client-timestream-query';
 import * as writes from '@aws-sdk/client-timestream-write';
 import { SerialQueue } from '../../base/concurrency/serial-queue.ts';
+import { type JsonValue, parseJson, stringifyExact } from '../../http/json.ts';
 import { queryClient, type ServerAddress, writeClient } from '../client.ts';
 import { type AnyCommand, replaceBody } from '../replace-body.ts';
 import { differencesOf, type WholeResult } from './differences.ts';
@@ -50,14 +51,8 @@ export class RequestMirror {
   /** Takes the input as JSON. Throws SDK errors. */
   async call(operation: string, written: string): Promise<object> {
     const input = JSON.parse(written) as object;
-    const isWrite = operation === 'WriteRecords';
-    // Writes are forwarded as raw JSON, because JavaScript would round nanosecond record versions.
-    const response = await this.#first(operation, input, isWrite ? written : undefined);
-    if (isWrite) {
-      // The requests run concurrently. The queue only tracks their completion.
-      const mirrored = this.#write(input, written);
-      void this.#writes.run(() => mirrored);
-    }
+    if (operation === 'WriteRecords') return await this.#writeBoth(input, written);
+    const response = await this.#first(operation, input);
     if (operation === 'Query')
       this.#take(input as queries.QueryCommandInput, response as queries.QueryResponse);
     return response;
@@ -69,11 +64,24 @@ export class RequestMirror {
     await Promise.all(this.#comparing);
   }
 
-  async #write(input: object, written: string): Promise<void> {
+  /** Writes are forwarded as raw JSON, because JavaScript would round nanosecond record versions. */
+  async #writeBoth(input: object, written: string): Promise<object> {
+    const mirror = (json: string): void => {
+      // The requests run concurrently. The queue only tracks their completion.
+      const mirrored = this.#second('WriteRecords', input, json).catch((error) =>
+        this.#onCompared({ statement: 'WriteRecords', differences: [failureText(error)] }),
+      );
+      void this.#writes.run(() => mirrored);
+    };
     try {
-      await this.#second('WriteRecords', input, written);
+      const response = await this.#first('WriteRecords', input, written);
+      mirror(written);
+      return response;
     } catch (error) {
-      this.#onCompared({ statement: 'WriteRecords', differences: [failureText(error)] });
+      const accepted =
+        error instanceof writes.RejectedRecordsException && acceptedPart(written, error);
+      if (accepted) mirror(accepted);
+      throw error;
     }
   }
 
@@ -116,6 +124,14 @@ export class RequestMirror {
     const done = work.finally(() => this.#comparing.delete(done));
     this.#comparing.add(done);
   }
+}
+
+/** Returns the request without its rejected records, or undefined if it has no others. */
+function acceptedPart(written: string, { RejectedRecords = [] }: writes.RejectedRecordsException) {
+  const rejected = new Set(RejectedRecords.map(({ RecordIndex }) => RecordIndex));
+  const request = parseJson(written) as { readonly Records: readonly JsonValue[] };
+  const Records = request.Records.filter((_, at) => !rejected.has(at));
+  return Records.length === 0 ? undefined : stringifyExact({ ...request, Records });
 }
 
 function failureText(error: unknown): string {

@@ -28,6 +28,8 @@ import { usage } from './import-flags.ts';
 import { type InputFiles, isInBucket } from './input-files.ts';
 import { localFiles } from './local-files.ts';
 
+type StoreFlags = Pick<ImportFlags, 's3Endpoint'>;
+
 const ADVICE = 'If the bucket is in another store, give its address with --s3-endpoint.';
 
 /** A prefix that is neither a file nor a directory is replaced by all paths that begin with it. */
@@ -39,23 +41,44 @@ export async function openInputs(
   const first = named.find(isInBucket);
   if (first === undefined) return { inputs: localFiles, paths: named };
   if (!named.every(isInBucket)) throw usage('import local files and s3:// inputs separately');
-  const given = flags.s3Endpoint ?? endpointVariable('AWS_ENDPOINT_URL_S3');
-  try {
-    const own = given === undefined ? await ownBuckets(server, first) : undefined;
-    const endpoint = given ?? endpointVariable('AWS_ENDPOINT_URL') ?? REAL_SERVICE;
-    const store = own
-      ? 'the buckets of the server'
-      : endpoint === REAL_SERVICE
-        ? 'Amazon S3'
-        : endpoint;
-    process.stderr.write(`Reading from ${store}\n`);
-    const inputs = new BucketFiles(own ?? (await bucketsAt(externalAccess(endpoint))));
+  return await explained(flags, async () => {
+    const inputs = new BucketFiles(await storeOf(first, flags, server));
     const paths: string[] = [];
     for (const location of named) paths.push(...(await inputs.list(location)));
     return { inputs, paths };
+  });
+}
+
+/** Opens the store into which `server` unloads rows, and makes sure that the bucket can be listed. */
+export async function stagingBuckets(location: string, flags: StoreFlags, server: ServerAddress) {
+  if (!isInBucket(location)) throw usage(`--staging is '${location}'; expected s3://bucket/prefix`);
+  return await explained(flags, async () => {
+    const buckets = await storeOf(location, flags, server);
+    const { bucket, key } = splitLocation(location);
+    if (await buckets.hasBucket(bucket, key)) return buckets;
+    throw new BucketError('no-bucket', `There is no bucket ${bucket}.`);
+  });
+}
+
+async function storeOf(location: string, flags: StoreFlags, server: ServerAddress) {
+  const given = givenEndpoint(flags);
+  const own = given === undefined ? await ownBuckets(server, location) : undefined;
+  const endpoint = given ?? endpointVariable('AWS_ENDPOINT_URL') ?? REAL_SERVICE;
+  const external = endpoint === REAL_SERVICE ? 'Amazon S3' : endpoint;
+  process.stderr.write(`Reading from ${own ? 'the buckets of the server' : external}\n`);
+  return own ?? (await bucketsAt(externalAccess(endpoint)));
+}
+
+function givenEndpoint({ s3Endpoint }: StoreFlags): string | undefined {
+  return s3Endpoint ?? endpointVariable('AWS_ENDPOINT_URL_S3');
+}
+
+async function explained<Result>(flags: StoreFlags, work: () => Promise<Result>): Promise<Result> {
+  try {
+    return await work();
   } catch (error) {
     if (!(error instanceof BucketError)) throw error;
-    const advice = given === undefined ? `\n${ADVICE}` : '';
+    const advice = givenEndpoint(flags) === undefined ? `\n${ADVICE}` : '';
     throw new CommandError(EXIT.failed, `${error.message}${advice}`);
   }
 }

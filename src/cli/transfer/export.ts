@@ -18,8 +18,14 @@ import { markersOf } from '../../base/rows/metric-names.ts';
 import { quotedName } from '../../base/text/sql-quotes.ts';
 import { TableKind } from '../../catalog/api.ts';
 import { distinctNames } from '../../codecs/text/api.ts';
-import { type Mapping, type MeasureColumn, readTime, UTC } from '../../import/api.ts';
-import { findServer, queryClient, type ServerAddress, writeClient } from '../client.ts';
+import type { Mapping } from '../../import/api.ts';
+import {
+  findServer,
+  queryClient,
+  REAL_SERVICE,
+  type ServerAddress,
+  writeClient,
+} from '../client.ts';
 import type { TableName } from '../demo/write.ts';
 import { exitWith } from '../exit.ts';
 import { explainFailure, isConnectionError } from '../explain-failure.ts';
@@ -35,18 +41,11 @@ import {
   type TableSettings,
 } from './export-manifest.ts';
 import { findSlices, timeLiteral } from './export-slices.ts';
-import { CONNECTIONS_MAX, usage, wholeNumber } from './import-flags.ts';
+import { CONNECTIONS_MAX, timeOf, usage, wholeNumber } from './import-flags.ts';
 import { durationText, numberText, Progress, rowsText } from './progress.ts';
-import { markersDirectory, readMetrics } from './table-metrics.ts';
-import {
-  findTable,
-  qualified,
-  rowsOf,
-  tableHistory,
-  tableShape,
-  type ViewShape,
-  viewShape,
-} from './target-table.ts';
+import { exactMapping, readSettings } from './table-description.ts';
+import { markersDirectory } from './table-metrics.ts';
+import { tableShape, type ViewShape, viewShape } from './target-table.ts';
 
 const EXTENSIONS: Readonly<Record<ExportKind, string>> = {
   arrow: 'arrows',
@@ -86,7 +85,7 @@ interface TableExport extends ExportFlags {
  * Returns the number of written cells that a spreadsheet would evaluate. Throws errors of the SDK,
  * and CommandError.
  */
-export async function writeFiles(
+async function writeFiles(
   sql: string | undefined,
   flags: TableExport,
   server: ServerAddress,
@@ -175,12 +174,6 @@ function retainedSource({ within, ...flags }: TableExport): string {
   return `(SELECT time FROM ${tableSource(flags)}) WHERE time >= ago(${hours}h)`;
 }
 
-function timeOf(flag: string, text: string): bigint {
-  const read = readTime(text, { zone: UTC });
-  if ('nanos' in read) return BigInt(read.nanos);
-  throw usage(`${flag} is '${text}', which ${read.fault}; expected one like 2026-12-18T08:00:00Z`);
-}
-
 async function tableManifest(
   job: ExportJob,
   flags: TableExport,
@@ -188,7 +181,9 @@ async function tableManifest(
 ): Promise<ExportManifest> {
   const name = nameOf(flags);
   const { columns } = await tableShape(job.client, name);
-  const settings = await settingsOf(flags, job);
+  const write = writeClient(findServer(flags, 'WRITE'));
+  const isAmazon = job.server.url === REAL_SERVICE;
+  const settings = await readSettings({ query: job.client, write, isAmazon }, name);
   const { timeColumn, hasTime } = TableKind.fromJson(settings);
   const slices = hasTime ? await findSlices(job.client, retainedSource(flags)) : [];
   const files = slices.map(({ from, until, rows }, at) => ({
@@ -197,22 +192,7 @@ async function tableManifest(
     until: String(until),
     expected: rows,
   }));
-  const dimensions = columns.filter(({ isDimension }) => isDimension);
-  const measures = columns.filter(({ isDimension }) => !isDimension);
-  const mapping: Mapping = {
-    ...(timeColumn !== undefined && { time: { column: timeColumn, format: 'iso' } }),
-    dimensions: Object.fromEntries(dimensions.map(({ name: each }) => [each, each])),
-    measureName: hasTime ? 'measure_name' : { value: name.table },
-    measures: Object.fromEntries(
-      measures.map(({ name: each, type }): [string, MeasureColumn] => [
-        each,
-        { column: each, type, format: 'iso' },
-      ]),
-    ),
-    isExact: true,
-    notMissing: ['NaN'],
-    keepsEmpty: true,
-  };
+  const mapping = exactMapping(name, columns, timeColumn);
   const { kind, isCompressed } = job;
   const table = { ...name, ...settings };
   return {
@@ -223,25 +203,6 @@ async function tableManifest(
     mapping,
     table,
     files: hasTime ? files : [{ name: fileName(job, 0) }],
-  };
-}
-
-/** Absent when the key may not describe tables, or the write API is elsewhere. */
-async function settingsOf(flags: ExportFlags, job: ExportJob): Promise<TableSettings> {
-  const client = writeClient(findServer(flags, 'WRITE'));
-  const table = await findTable(client, nameOf(flags));
-  const history = job.server.url === 'aws' ? {} : await tableHistory(client, nameOf(flags));
-  const kind = TableKind.fromDescription(history);
-  const created = kind.isPlain
-    ? undefined
-    : await rowsOf(job.client, `SHOW CREATE TABLE ${qualified(nameOf(flags))}`);
-  const statement = created?.[0]?.[0] ?? '';
-  return {
-    ...(created && { ...kind.toJson(), definition: statement.slice(statement.indexOf('(')) }),
-    retention: table?.RetentionProperties,
-    magneticWrites: table?.MagneticStoreWriteProperties,
-    schema: table?.Schema,
-    metrics: job.server.url === 'aws' ? undefined : await readMetrics(client, nameOf(flags)),
   };
 }
 

@@ -7,6 +7,8 @@ import {
   type MappingHints,
   mappingError,
   type NamedOrFixed,
+  readTime,
+  UTC,
   zoneNamed,
 } from '../../import/api.ts';
 import type { OverlapChoice, SourceHints } from '../../import/send/api.ts';
@@ -89,6 +91,13 @@ export function mappingFrom(path: string): Mapping {
   const problem = mappingError(value);
   if (problem !== undefined) throw usage(`--mapping: ${path}: ${problem}`);
   return value as Mapping;
+}
+
+/** Returns nanoseconds. A time without a zone is in UTC. */
+export function timeOf(flag: string, text: string): bigint {
+  const read = readTime(text, { zone: UTC });
+  if ('nanos' in read) return BigInt(read.nanos);
+  throw usage(`${flag} is '${text}', which ${read.fault}; expected one like 2026-12-18T08:00:00Z`);
 }
 
 export function wholeNumber(flag: string, text: string, most: number): number {

@@ -14,7 +14,7 @@ import { TableKind } from '../../catalog/api.ts';
 import { isLoopback } from '../../host/config/config.ts';
 import { randomId } from '../../host/random-id.ts';
 import { giveWayAsProcess } from '../../host/threads/thread-priority.ts';
-import { type IgnoredInput, withFormerNames } from '../../import/api.ts';
+import { type IgnoredInput, type Mapping, withFormerNames } from '../../import/api.ts';
 import { type SourceFile, type SourceHints, withFileNames } from '../../import/send/api.ts';
 import {
   findServer,
@@ -59,6 +59,7 @@ import {
   viewShape,
 } from './target-table.ts';
 import { openUnloaded } from './unloaded-directory.ts';
+import { printLines } from './verdict.ts';
 
 const LOAD_ID_LENGTH = 12;
 /** An import of fewer bytes is over before it could disturb anything. */
@@ -85,7 +86,7 @@ export async function storeFiles(
   const { inputs, paths } = await openInputs(withWholeExports(named), flags, server);
   const { paths: found, manifest } = findExported(inputs, paths);
   const target = targetOf(flags, manifest);
-  const opened = await openAll(inputs, found, flags, manifest);
+  const { opened, described } = await openAll(inputs, found, flags, manifest);
   giveWayTo(
     server,
     sumOf(opened, ({ bytes }) => bytes),
@@ -98,7 +99,13 @@ export async function storeFiles(
     // It loads the write path of the server, which an import does not need.
     const { dryRun } = await import('./dry-run.ts');
     const found = await dryRunTarget(flags, target, manifest);
-    const plan = await planOf(opened, { inputs, flags, target, manifest, shape: found.shape });
+    const plan = await planOf(opened, {
+      inputs,
+      flags,
+      target,
+      manifest: described,
+      shape: found.shape,
+    });
     const recognized = found.shape && table && (await recognize(inputs, plan, { table, overlap }));
     return await dryRun(inputs, { ...plan, deliveries: recognized?.files }, found);
   }
@@ -127,7 +134,7 @@ export async function storeFiles(
       endpoint: undefined,
       s3Endpoint: undefined,
     },
-    mapping: explicitMapping(flags, manifest),
+    mapping: explicitMapping(flags, described),
   });
   const run = (sql: string) => rowsOf(clients.query, sql);
   // An import that replaces others is one transaction, so nothing of it is left to resume.
@@ -152,7 +159,7 @@ export async function storeFiles(
     const shape = existing && (await shapeOf(flags, target));
     if ((flags.appendOnly || shape?.kind.keepsEqualRows) && versionOf(flags) !== undefined)
       throw usage('an append-only table replaces no rows; omit --replace and --record-version');
-    const plan = await planOf(opened, { inputs, flags, target, manifest, shape });
+    const plan = await planOf(opened, { inputs, flags, target, manifest: described, shape });
     // The real service knows no order of columns.
     const mapping = server.url === 'aws' ? undefined : plan.mapping;
     if (shape && mapping) await retypeLeftovers(clients.query, target, shape, mapping);
@@ -176,19 +183,35 @@ async function openAll(
   paths: readonly string[],
   flags: ImportFlags,
   manifest: ImportableManifest | undefined,
-): Promise<readonly SourceFile[]> {
+) {
   const hints = sourceHints(flags);
+  let mapping: Mapping | undefined;
   const opened: SourceFile[] = [];
   const ignored: IgnoredInput[] = [];
   for (const path of paths) {
     if (manifest !== undefined) opened.push(await exportedFile(inputs, path, manifest));
-    else if (inputs.kindOf(path) === 'directory')
-      opened.push(...(await filesOfDirectory(inputs, path, hints, ignored)));
-    else opened.push(...(await openFile(inputs, path, hints, ignored)));
+    else if (inputs.kindOf(path) === 'directory') {
+      const unloaded = await openUnloaded(inputs, path, ignored);
+      opened.push(...(unloaded?.files ?? (await filesOfDirectory(inputs, path, hints, ignored))));
+      printLines(unloaded?.warnings ?? []);
+      if (paths.length === 1 && !mapsColumns(flags)) mapping = unloaded?.mapping;
+    } else opened.push(...(await openFile(inputs, path, hints, ignored)));
     printIgnored(ignored.splice(0));
   }
   const { fileDimension } = flags;
-  return fileDimension === undefined ? opened : withFileNames(opened, fileDimension);
+  return {
+    opened: fileDimension === undefined ? opened : withFileNames(opened, fileDimension),
+    described: manifest ?? (mapping && { mapping }),
+  };
+}
+
+/** Whether the user has said anything about the columns, which a ready mapping would ignore. */
+function mapsColumns(flags: ImportFlags): boolean {
+  const { time, timezone, key, dimensions, fileDimension, measures, measureName } = flags;
+  const others = [flags.skip, flags.missing, flags.notMissing, flags.saveMapping];
+  return [time, timezone, key, dimensions, fileDimension, measures, measureName, ...others].some(
+    (value) => value !== undefined,
+  );
 }
 
 /** Prevents overwriting an input file, such as the corrected rejected rows of an earlier run. */
@@ -292,15 +315,12 @@ async function shapeOf(flags: ImportFlags, target: TableName): Promise<TableShap
   return history?.HasUndoneImport ? await withLeftovers(client, target, named) : named;
 }
 
-/** Opens the UNLOAD results in a directory, or else all its data files. */
 async function filesOfDirectory(
   inputs: InputFiles,
   directory: string,
   hints: SourceHints,
   ignored: IgnoredInput[],
 ): Promise<readonly SourceFile[]> {
-  const unloaded = await openUnloaded(inputs, directory, ignored);
-  if (unloaded !== undefined) return unloaded;
   const opened = await openDirectory(inputs, directory, hints, ignored);
   if (opened.length > 0) return opened;
   printIgnored(ignored);

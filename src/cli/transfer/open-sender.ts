@@ -12,10 +12,7 @@ const TARGET = 'Timestream_20181101.LoadColumns';
 
 export function openSender(
   client: TimestreamWriteClient,
-  to: VersionedTable & {
-    /** The id of the import. */
-    readonly load: string | undefined;
-  },
+  to: VersionedTable & Pick<SenderOptions, 'load' | 'isHistory'>,
   onFallback: () => void,
 ): { readonly sender: Pick<RowSender, 'send'>; readonly streams: SenderOptions } {
   const backoff = transferBackoff();

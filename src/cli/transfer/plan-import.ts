@@ -15,7 +15,6 @@ import type { TableName } from '../demo/write.ts';
 import type { ImportFlags } from '../flags.ts';
 import { checkStatedZones, printLayout } from './describe-layout.ts';
 import { describeFile, describeMapping, describeQuestion } from './describe-mapping.ts';
-import type { ExportManifest } from './export-manifest.ts';
 import { mappingFrom, mappingHints, usage } from './import-flags.ts';
 import type { ImportPlan } from './import-state.ts';
 import type { InputFiles } from './input-files.ts';
@@ -23,8 +22,11 @@ import { ParseThreads } from './parse-threads.ts';
 import { Progress } from './progress.ts';
 import type { TableShape } from './target-table.ts';
 
+/** What an export says about its own columns. */
+type Described = { readonly mapping?: Mapping | undefined };
+
 /** The mapping that was given, or that an export has. */
-export function explicitMapping(flags: ImportFlags, manifest: ExportManifest | undefined) {
+export function explicitMapping(flags: ImportFlags, manifest: Described | undefined) {
   return flags.mapping === undefined ? manifest?.mapping : mappingFrom(flags.mapping);
 }
 
@@ -83,7 +85,7 @@ export async function planOf(
     readonly inputs: InputFiles;
     readonly flags: ImportFlags;
     readonly target: TableName;
-    readonly manifest: ExportManifest | undefined;
+    readonly manifest: Described | undefined;
     readonly shape: TableShape | undefined;
   },
 ): Promise<ImportPlan> {

@@ -11,6 +11,11 @@ import { rowsText } from './progress.ts';
 
 const HEADER = csvLine(['file', 'line', 'reason', 'row']);
 
+interface ReportedRow {
+  readonly source: Pick<RejectedRow['source'], 'path' | 'line' | 'text'>;
+  readonly reason: string;
+}
+
 export class RejectedRows {
   readonly path: string;
   bytes: number;
@@ -23,7 +28,7 @@ export class RejectedRows {
     else if (existsSync(path)) truncateSync(path, bytes);
   }
 
-  add(rejected: readonly RejectedRow[]): void {
+  add(rejected: readonly ReportedRow[]): void {
     if (rejected.length === 0) return;
     const lines = rejected.map(({ source, reason }) => {
       const path = startsLikeFormula(source.path) ? `./${source.path}` : source.path;

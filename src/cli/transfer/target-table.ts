@@ -60,6 +60,8 @@ export function checkNames(target: TableName): void {
 
 interface NewTable {
   readonly settings: TableSettings | undefined;
+  /** Whether the magnetic store writes stay as the settings have them. */
+  readonly keepsMagneticWrites?: boolean;
   readonly mapping: Mapping | undefined;
   readonly options: TableOptions;
   readonly run: (sql: string) => ReturnType<typeof rowsOf>;
@@ -94,7 +96,7 @@ export async function adjustTable(
 export async function makeTable(
   client: TimestreamWriteClient,
   { database, table }: TableName,
-  { settings, mapping, options, run }: NewTable,
+  { settings, keepsMagneticWrites, mapping, options, run }: NewTable,
 ): Promise<void> {
   const { retention, magneticWrites, schema, definition } = settings ?? {};
   if (isApiName(database)) await ensureDatabase(client, database);
@@ -103,7 +105,9 @@ export async function makeTable(
     DatabaseName: database,
     TableName: table,
     RetentionProperties: retention ?? retentionFor(mapping),
-    MagneticStoreWriteProperties: { ...magneticWrites, EnableMagneticStoreWrites: true },
+    MagneticStoreWriteProperties: keepsMagneticWrites
+      ? magneticWrites
+      : { ...magneticWrites, EnableMagneticStoreWrites: true },
     Schema: schema,
   };
   const statement = definition

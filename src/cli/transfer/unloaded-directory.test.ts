@@ -15,7 +15,7 @@ test('results of several queries are read together only if they have the same co
   mkdirSync(join(directory, 'results'));
   add('A', 'time', 'site');
   add('B', 'time', 'site');
-  expect(await openUnloaded(localFiles, directory)).toHaveLength(2);
+  expect((await openUnloaded(localFiles, directory))?.files).toHaveLength(2);
   add('C', 'time', 'room');
   await expect(openUnloaded(localFiles, directory)).rejects.toThrow(
     /different columns, according to C_metadata.json/,

@@ -8,13 +8,26 @@
  *
  * UNLOAD's CSV files have no header and escape with a backslash.
  */
-import type { IgnoredInput } from '../../import/api.ts';
+import { basename } from 'node:path';
+import type { IgnoredInput, Mapping } from '../../import/api.ts';
 import { openTable, partitionsOf, type SourceFile } from '../../import/send/api.ts';
 import { CommandError, EXIT } from '../exit.ts';
 import type { InputEntry, InputFiles } from './input-files.ts';
+import { scriptedMapping, type UnloadedColumn } from './scripted-unload.ts';
 
-interface UnloadedMetadata {
-  readonly ColumnInfo: readonly { readonly Name: string }[];
+export interface Unloaded {
+  readonly files: readonly SourceFile[];
+  /** Present if one of AWS's migration scripts has written them. */
+  readonly mapping: Mapping | undefined;
+  /** Signs that rows are missing from the directory. */
+  readonly warnings: readonly string[];
+}
+
+export interface UnloadManifest {
+  readonly result_files: readonly {
+    readonly url: string;
+    readonly file_metadata: { readonly row_count: number };
+  }[];
 }
 
 /** Returns undefined if the directory has no UNLOAD results. */
@@ -22,17 +35,24 @@ export async function openUnloaded(
   inputs: InputFiles,
   directory: string,
   ignored: IgnoredInput[] = [],
-): Promise<readonly SourceFile[] | undefined> {
+): Promise<Unloaded | undefined> {
   const entries = inputs.entriesOf(directory);
-  const [first, ...others] = entries.filter(({ name }) => name.endsWith('_metadata.json'));
+  const described = entries.filter(({ name }) => name.endsWith('_metadata.json'));
   const results = entries.find(({ name }) => name === 'results');
-  if (first === undefined || results === undefined) return undefined;
-  const columns = await columnsOf(inputs, first.path);
-  for (const { name, path } of others) {
-    if (isSame(await columnsOf(inputs, path), columns)) continue;
-    const message = `${directory} also has results with different columns, according to ${name}; separate them first.`;
-    throw new CommandError(EXIT.failed, message);
+  if (described.length === 0 || results === undefined) return undefined;
+  const statements = new Map<string, readonly UnloadedColumn[]>();
+  for (const { name, path } of described) {
+    const metadata = await readJson<{ ColumnInfo: readonly UnloadedColumn[] }>(inputs, path);
+    statements.set(queryIdOf(name), metadata.ColumnInfo);
   }
+  // The table of a script may get columns between its statements.
+  const mapping = scriptedMapping([...statements.values()]);
+  const namesOf = (name: string) => statements.get(queryIdOf(name))?.map(({ Name }) => Name);
+  const usual = namesOf(described[0]!.name)!;
+  const other = described.find(({ name }) => !isSame(namesOf(name)!, usual));
+  const different = `${directory} also has results with different columns, according to ${other?.name}`;
+  if (other !== undefined && mapping === undefined)
+    throw new CommandError(EXIT.failed, `${different}; separate them first.`);
   const files: SourceFile[] = [];
   for (const { name: relativePath, path, kind } of entriesBelow(inputs, results.path)) {
     const isHidden = relativePath.split('/').some((name) => name.startsWith('.'));
@@ -41,7 +61,12 @@ export async function openUnloaded(
       continue;
     }
     const fixed = partitionsOf(relativePath);
-    const own = columns.filter((name) => !(name in fixed));
+    const columns = namesOf(basename(path));
+    if (columns === undefined && other !== undefined) {
+      const advice = `Nothing describes those of ${path}, whose UNLOAD has failed; remove that file.`;
+      throw new CommandError(EXIT.failed, `${different}. ${advice}`);
+    }
+    const own = (columns ?? usual).filter((name) => !(name in fixed));
     const hints = { kind: 'csv', encoding: 'utf-8', columns: own, escape: '\\' } as const;
     const file = await openTable(inputs, { path }, hints);
     const layout = file.layout && { ...file.layout, isExact: true };
@@ -51,7 +76,33 @@ export async function openUnloaded(
     if (/^results$|_(?:metadata|manifest)\.json$/.test(name)) continue;
     ignored.push({ location: path, reason: 'not a result of UNLOAD' });
   }
-  return files.sort((a, b) => (a.path < b.path ? -1 : 1));
+  files.sort((a, b) => (a.path < b.path ? -1 : 1));
+  return { files, mapping, warnings: await gapsIn(inputs, entries, files) };
+}
+
+/** A statement that fails leaves some of its files, but no manifest. */
+async function gapsIn(
+  inputs: InputFiles,
+  entries: readonly InputEntry[],
+  files: readonly SourceFile[],
+) {
+  const present = new Set(files.map(({ path }) => basename(path)));
+  const unlisted = new Set([...present].map(queryIdOf));
+  const warnings: string[] = [];
+  for (const { name, path } of entries.filter((each) => each.name.endsWith('_manifest.json'))) {
+    unlisted.delete(queryIdOf(name));
+    const { result_files: listed = [] } = await readJson<Partial<UnloadManifest>>(inputs, path);
+    const absent = listed.filter(({ url }) => !present.has(basename(url))).length;
+    if (absent > 0)
+      warnings.push(`${absent} of the ${listed.length} files in ${name} are missing.`);
+  }
+  for (const id of unlisted)
+    warnings.push(`The UNLOAD ${id} has no manifest. If it has failed, its files lack rows.`);
+  return warnings;
+}
+
+function queryIdOf(fileName: string): string {
+  return fileName.split(/[_.]/, 1)[0]!;
 }
 
 /** Returns the entries at any depth that are no directories, each named by its relative path. */
@@ -63,10 +114,9 @@ function entriesBelow(inputs: InputFiles, directory: string): readonly InputEntr
   });
 }
 
-async function columnsOf(inputs: InputFiles, path: string): Promise<readonly string[]> {
+export async function readJson<Value>(inputs: InputFiles, path: string): Promise<Value> {
   const content = await (await inputs.open(path)).slice(0).arrayBuffer();
-  const metadata = JSON.parse(new TextDecoder().decode(content)) as UnloadedMetadata;
-  return metadata.ColumnInfo.map(({ Name }) => Name);
+  return JSON.parse(new TextDecoder().decode(content));
 }
 
 function isSame(some: readonly string[], others: readonly string[]): boolean {

@@ -65,6 +65,8 @@ export interface Config extends MemoryPlan {
   readonly store: StoreConfig | undefined;
   readonly accountBuckets: readonly BucketGrant[];
   readonly notifications: NotificationConfig;
+  /** Whether scheduled queries run only by hand, and no notifications are sent. */
+  readonly pausesSchedules: boolean;
   /** Absent when no backup is configured. */
   readonly backup: BackupConfig | undefined;
   /** The release to which a rollback must stay possible. */
@@ -165,6 +167,7 @@ export function readConfig(sources: ConfigSources): Config {
     store: storeConfig(value),
     accountBuckets: bucketGrants(value('account-buckets')),
     notifications: notificationConfig(value),
+    pausesSchedules: switchValue('pause-schedules', value('pause-schedules')),
     backup: backupConfig(value, {
       stopTimeoutMs: integer('backup-stop-timeout', value('backup-stop-timeout')) * 1000,
       restoresIfEmpty: switchValue('restore-if-empty', value('restore-if-empty')),

@@ -318,6 +318,13 @@ export const OPTIONS = [
     description: 'secret access key for SNS',
   },
   {
+    name: 'pause-schedules',
+    type: 'switch',
+    default: false,
+    description:
+      'start no scheduled query when it is due, and send no notifications, as in a restore drill',
+  },
+  {
     name: 'notify-webhook',
     type: 'text',
     default: '',

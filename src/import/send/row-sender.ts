@@ -36,6 +36,8 @@ export interface SenderOptions {
   readonly version?: number | undefined;
   /** The import's load id, by which its rows can later be deleted. */
   readonly load?: string | undefined;
+  /** Whether old rows are stored even if the table has no magnetic store writes. */
+  readonly isHistory?: boolean;
   /** Sends a LoadColumns request and returns an outcome for each batch. */
   readonly post: (body: Uint8Array<ArrayBuffer>) => Promise<readonly BatchOutcome[]>;
   /** Waits before a retry, or throws if the error is permanent. */
@@ -113,12 +115,13 @@ export class RowSender {
 }
 
 /** Returns the members that the header of every batch has. */
-export function targetOf({ database, table, version, load }: SenderOptions): object {
+export function targetOf({ database, table, version, load, isHistory }: SenderOptions): object {
   return {
     TargetDatabaseName: database,
     TargetTableName: table,
     RecordVersion: version,
     LoadId: load,
+    IsHistory: isHistory,
   };
 }
 

@@ -18,6 +18,8 @@ export interface GivenColumns {
   /** The number of rejected rows beyond which the load fails. */
   readonly rejectedMax: number;
   readonly origin?: ColumnBatch['origin'];
+  /** Whether the table takes old rows even if its magnetic store writes are off. */
+  readonly isHistory?: boolean;
 }
 
 export class ColumnLoads {
@@ -35,7 +37,7 @@ export class ColumnLoads {
    * malformed, or the error of a retryable write failure, after which some rows may be stored.
    */
   async load(
-    { bytes, version, load, rejectedMax, origin }: GivenColumns,
+    { bytes, version, load, rejectedMax, origin, isHistory = false }: GivenColumns,
     given: LoadTarget,
   ): Promise<LoadedRows> {
     const target = origin
@@ -45,6 +47,7 @@ export class ColumnLoads {
     const seriesOf = await this.#series.of(reader);
     const request = new RequestWriter(this.#ingest, target, load, version);
     const { writer } = request;
+    writer.settings.isLoad = isHistory;
     if (origin !== undefined) {
       writer.settings.source = origin.Source ?? '';
       writer.settings.places = readPositions(origin.Positions, reader.rows);

@@ -146,7 +146,7 @@ class LoadStream {
       database: target.database,
       table: target.table.name,
       version: part.version,
-      settings: { load: part.load },
+      settings: { load: part.load, isLoad: part.isHistory ?? false },
       backoff: new Backoff(RETRY_POLICY, { ...deps, signal }),
       signal,
       untilWanted: () => this.#until(() => this.#isWanted),

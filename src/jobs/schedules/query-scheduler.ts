@@ -49,6 +49,8 @@ const VIEWS_JOB = 'materialized views';
 export interface QuerySchedulerOptions extends ScheduledRunDeps, StaleViewsOptions {
   /** Whether this process is the one that runs scheduled queries. */
   readonly isOurs: () => boolean;
+  /** Whether no query is ever due. Manual runs and refreshes of views go on. */
+  readonly isPaused?: boolean;
   /** Whether this cell serves the account; by default it serves all. */
   readonly isHere?: (accountId: string) => boolean;
   /** The number of query workers, with which the number of concurrent runs grows. */
@@ -131,6 +133,7 @@ export class QueryScheduler {
 
   /** Returns the query if it is due. One that is running is checked again when its run ends. */
   #dueEntry(accountId: string, id: string): ScheduledQueryEntry | undefined {
+    if (this.#options.isPaused) return undefined;
     if (this.#options.isHere?.(accountId) === false) return void this.#times.recheck(accountId, id);
     const query = this.#running.has(id) ? undefined : this.#entryOf(accountId, id);
     return query !== undefined && this.#times.isDue(accountId, query) ? query : undefined;

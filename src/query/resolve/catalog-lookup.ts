@@ -151,7 +151,7 @@ export class CatalogLookup implements SchemaLookup {
     return {
       ref: schema.kind.hasTime ? ref : { ...ref, isLookup: true },
       columns: this.#hasLoads ? [...columns, ...LOAD_FIELDS] : columns,
-      hidden: mayAppend ? APPEND_FIELDS : undefined,
+      hidden: [...(mayAppend ? APPEND_FIELDS : []), ...(this.#hasLoads ? [] : [LOAD_FIELDS[0]!])],
       kind: schema.kind,
       hasSlots,
       hasArrival: schema.hasArrival,

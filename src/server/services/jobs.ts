@@ -52,6 +52,7 @@ export async function openJobs(
   const schedules = new QueryScheduler({
     ...deps,
     isOurs: rows.runsSchedules,
+    isPaused: config.pausesSchedules,
     queryWorkers: config.queryWorkers,
     random: platform.random,
     workers: () => rows.others?.workers.length ?? 0,
@@ -83,7 +84,8 @@ async function openNotifications(
   { config, logger, registry, platform }: ServerDeps,
   supervisor: Supervisor,
 ): Promise<QueryNotifications> {
-  const receivers = await platform.openReceivers();
+  if (config.pausesSchedules) logger.warn('scheduled queries and notifications are paused');
+  const receivers = config.pausesSchedules ? [] : await platform.openReceivers();
   const counter = notificationCounter(registry);
   const { clock, timers, random } = platform;
   const queues = receivers.map(

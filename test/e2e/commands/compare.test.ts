@@ -74,11 +74,17 @@ test("clients get the first server's responses, and differences are reported", a
   expect(answer.status).toBe(200);
   const next = { ...late, MeasureValue: '3.5', Version: 9007199254740996 };
   await first.write.send(new WriteRecordsCommand({ ...PUMPS, Records: [next] }));
+  const Records = [record('4.5', 4), record('5.5', 100_000), record('6.5', 5)];
+  await expect(write.send(new WriteRecordsCommand({ ...PUMPS, Records }))).rejects.toMatchObject({
+    RejectedRecords: [{ RecordIndex: 1 }],
+  });
   const summary = text(proxy.stderr);
   const ended = new Promise((resolve) => proxy.on('close', resolve));
   proxy.kill('SIGTERM');
   expect(await ended).toBe(1);
   expect(told).toContain(`different: ${different}\n  1 rows are extra, such as`);
   expect(await summary).toContain('1 responses were equal, 1 were not.');
+  const accepted = `${sql} WHERE measure_value::double BETWEEN 4 AND 7 ORDER BY 1`;
+  expect(await rowsOf(second.query, accepted)).toEqual([['4.5'], ['6.5']]);
   await Promise.all([first.dispose(), second.dispose()]);
 });

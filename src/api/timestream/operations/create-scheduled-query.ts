@@ -9,11 +9,17 @@ import { bindParameter } from '../../../query/parse/api.ts';
 import type { Handler, Needs } from '../operation.ts';
 import { requireReports } from '../require-reports.ts';
 import { DEFINITION, definitionFrom } from '../shapes/scheduled-query.ts';
-import { readRequest, text } from '../shapes/shape.ts';
+import { choice, readRequest, text } from '../shapes/shape.ts';
 import { TAGS, tagsFrom } from '../shapes/tag.ts';
 import { writableTable } from '../writable-table.ts';
 
-const REQUEST = { ...DEFINITION, ClientToken: text({ min: 32, max: 128 }), Tags: TAGS };
+const REQUEST = {
+  ...DEFINITION,
+  ClientToken: text({ min: 32, max: 128 }),
+  Tags: TAGS,
+  /** Timestream lacks this member. With it, a query cannot run before it has been disabled. */
+  State: choice(['ENABLED', 'DISABLED']),
+};
 const RUNTIME = 'scheduled_runtime';
 /** It has the parameter's type and length, so that error messages report correct positions. */
 const SOME_RUNTIME = 'now()'.padEnd(`@${RUNTIME}`.length);
@@ -24,7 +30,7 @@ export function createScheduledQuery({
   notifications,
 }: Needs<'catalog' | 'queries' | 'notifications'>): Handler {
   return async (body, context) => {
-    const { ClientToken, Tags, ...members } = readRequest(body, REQUEST);
+    const { ClientToken, Tags, State, ...members } = readRequest(body, REQUEST);
     const tags = Tags && tagsFrom(Tags);
     context.caller.require('timestream:CreateScheduledQuery', '*', { tags });
     const definition = definitionFrom(members);
@@ -50,6 +56,7 @@ export function createScheduledQuery({
     const query = await own.createScheduledQuery({
       definition,
       creator: context.caller.userId,
+      isDisabled: State === 'DISABLED',
       ...(tags && { tags }),
       ...(ClientToken !== undefined && { clientToken: ClientToken }),
     });

@@ -17,6 +17,8 @@ const HEADER = {
   Positions: text(),
   Source: text({ max: 4200 }),
   IsKnown: flag,
+  /** Lets old rows in even if the table has no magnetic store writes, as a batch load does. */
+  IsHistory: flag,
   Stream: text({ min: 1, max: 64, pattern: '\\w+' }),
   Sequence: integer({ min: 0, max: Number.MAX_SAFE_INTEGER }),
   Received: integer({ min: 0, max: Number.MAX_SAFE_INTEGER }),
@@ -30,7 +32,11 @@ export function loadColumns(deps: LoadDeps & Partial<Needs<'loadStreams'>>): Han
   return loadBatches(deps, {
     position: 'Row',
     readHeader: (line) => readRequest(line, HEADER),
-    load: ({ Origin, Positions = '', Source, IsKnown, ...header }, batch, context) => {
+    load: ({ Origin, Positions = '', Source, IsKnown, ...header }, given, context) => {
+      const batch = { ...given, isHistory: header.IsHistory ?? false };
+      const name = { database: header.TargetDatabaseName, table: header.TargetTableName };
+      if (batch.isHistory)
+        context.caller.require('timestream:CreateBatchLoadTask', tableResource(name));
       const origin = Origin === undefined ? undefined : { Origin, Positions, Source, IsKnown };
       const { Stream: stream, Sequence: sequence = 0, Received: received = 0 } = header;
       if (stream === undefined || deps.loadStreams === undefined)
@@ -40,7 +46,6 @@ export function loadColumns(deps: LoadDeps & Partial<Needs<'loadStreams'>>): Han
         IsCancelled: isCancelled = false,
         Replacing: imports,
       } = header;
-      const name = { database: header.TargetDatabaseName, table: header.TargetTableName };
       const replacing = imports && replacingBy(imports, batch.load, name, context);
       const part = { ...batch, origin, stream, sequence, received, isLast, isCancelled, replacing };
       return deps.loadStreams.take(part, batch.target());

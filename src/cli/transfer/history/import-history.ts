@@ -1,7 +1,7 @@
 /**
  * `tessera import prometheus` and `tessera import victoriametrics`: copy the samples of another
- * store, in bulk (sample-stream.ts) or by remote write. A sample that is stored already is accepted
- * again, so any step can be repeated.
+ * store, in bulk (sample-stream.ts) or by remote write. A sample that is stored already is only
+ * counted (stored-samples.ts), so any step can be repeated.
  */
 
 import { existsSync, readFileSync, rmSync, statSync } from 'node:fs';
@@ -20,14 +20,17 @@ import { usage } from '../import-flags.ts';
 import { openSender } from '../open-sender.ts';
 import { durationText, numberText, Progress } from '../progress.ts';
 import { findTable, tableHistory } from '../target-table.ts';
+import { conclude, printLines } from '../verdict.ts';
 import { addressOf, type Peer, post, refusal } from './http-call.ts';
 import { streamSamples } from './sample-stream.ts';
 import { PROTOBUF, remoteRead, type SeriesPart, victoriaExport } from './sources.ts';
 import { linesOf, type Step, slicesOf } from './steps.ts';
+import { withoutStored } from './stored-samples.ts';
 
 const STORES = {
-  prometheus: { path: '/api/v1/read', read: remoteRead },
-  victoriametrics: { path: '/api/v1/export', read: victoriaExport },
+  prometheus: { path: '/api/v1/read', read: remoteRead, tolerance: 0 },
+  // It keeps about twelve digits of a value.
+  victoriametrics: { path: '/api/v1/export', read: victoriaExport, tolerance: 1e-11 },
 };
 
 export type HistoryStore = keyof typeof STORES;
@@ -37,7 +40,11 @@ interface State {
   job: string;
   position?: number;
   share: number;
+  /** The samples that are new, and those that the table had already. */
   stored: number;
+  repeated?: number;
+  /** Those of the repeated ones that the source has with fewer digits. */
+  rounded?: number;
   rejected: number;
   /** The response to the first request that was not stored in full. */
   reason?: string;
@@ -49,14 +56,14 @@ const PROGRESS_UNITS = 1e6;
 export async function importHistory(store: HistoryStore, flags: HistoryFlags): Promise<void> {
   const server = findServer(flags, 'WRITE');
   try {
-    process.exitCode = await copy(sourceOf(store, flags), flags, server);
+    process.exitCode = await copy({ ...sourceOf(store, flags), ...STORES[store] }, flags, server);
   } catch (error) {
     exitWith(explainFailure(error, server));
   }
 }
 
 async function copy(
-  source: ReturnType<typeof sourceOf>,
+  source: ReturnType<typeof sourceOf> & { readonly tolerance: number },
   flags: HistoryFlags,
   server: ServerAddress,
 ) {
@@ -68,6 +75,7 @@ async function copy(
     until,
     progress: file = `${database}.${table}.history.json`,
   } = flags;
+  const startedAt = new Date().toISOString();
   printTarget(server);
   const client = writeClient(server);
   const { accessKeyId, secretAccessKey } = await client.config.credentials();
@@ -77,6 +85,10 @@ async function copy(
     url: new URL(`/api/v1/write?${query}`, server.url),
     headers,
     agent: agentFor(server),
+  };
+  const reader = {
+    ...target,
+    url: new URL(`/api/v1/read?${new URLSearchParams({ db: query.get('db')! })}`, server.url),
   };
   const { streams } = openSender(
     client,
@@ -92,6 +104,7 @@ async function copy(
   const jobNow = async () =>
     JSON.stringify([
       source.name,
+      server.url,
       match,
       from,
       until,
@@ -100,7 +113,7 @@ async function copy(
   const kept: State | undefined = existsSync(file)
     ? JSON.parse(readFileSync(file, 'utf8'))
     : undefined;
-  const state =
+  const state: State =
     kept?.job === (await jobNow()) ? kept : { job: '', share: 0, stored: 0, rejected: 0 };
   if (state === kept) process.stderr.write(`Resuming at ${Math.floor(100 * state.share)}%\n`);
   const progress = new Progress('importing', PROGRESS_UNITS);
@@ -108,18 +121,19 @@ async function copy(
   try {
     for await (const { parts, position, share } of source.steps(state.position)) {
       const before = { ...state };
-      const left = (await hasKeys()) ? await streamSamples(streams, parts) : parts;
-      state.stored += samplesIn(parts) - samplesIn(left);
-      await write(target, left, state);
-      progress.add({
-        bytes: (share - before.share) * PROGRESS_UNITS,
-        rows: state.stored - before.stored,
-      });
+      const streamed = (await hasKeys()) ? await streamSamples(streams, parts) : undefined;
+      const unstored = await withoutStored(reader, streamed?.left ?? parts, source.tolerance);
+      state.stored += streamed?.added ?? 0;
+      await write(target, unstored.parts, state);
+      const written = state.stored + state.rejected - before.stored - before.rejected;
+      state.repeated = (state.repeated ?? 0) + samplesIn(parts) - written;
+      state.rounded = (state.rounded ?? 0) + unstored.rounded;
+      progress.add({ bytes: (share - before.share) * PROGRESS_UNITS, rows: samplesIn(parts) });
       // The table exists once it has a sample.
       Object.assign(state, {
         position,
         share,
-        job: state.job || (state.stored > 0 ? await jobNow() : ''),
+        job: state.job || (state.stored + state.repeated > 0 ? await jobNow() : ''),
       });
       replaceFile(file, JSON.stringify(state), 0o644);
     }
@@ -127,14 +141,19 @@ async function copy(
     progress.end();
   }
   rmSync(file, { force: true });
-  const { stored, rejected, reason } = state;
-  if (stored + rejected === 0)
-    throw new CommandError(EXIT.failed, 'the source has no such samples');
-  process.stderr.write(
-    `Imported ${numberText(stored)} samples into ${database}.${table} in ${durationText(progress.seconds)}\n`,
-  );
-  if (rejected > 0) process.stderr.write(`${numberText(rejected)} were rejected. ${reason}\n`);
-  return rejected > 0 ? EXIT.failed : EXIT.ok;
+  const { stored, repeated = 0, rounded = 0, rejected, reason } = state;
+  const all = stored + repeated + rejected;
+  if (all === 0) throw new CommandError(EXIT.failed, 'the source has no such samples');
+  const name = `${database}.${table}`;
+  printLines([
+    `Imported ${numberText(stored)} samples into ${name} in ${durationText(progress.seconds)}`,
+    ...(repeated > 0 ? [`${numberText(repeated)} were stored already.`] : []),
+    ...(rejected > 0 ? [`${numberText(rejected)} were rejected.`] : []),
+  ]);
+  const counts = { sourceRows: all, targetRows: all - rejected, copied: stored, rounded };
+  const tables = [{ table: name, ...counts, missing: rejected, reason }];
+  const about = { source: `${source.name[0]}`, target: server.url, match, from, until, startedAt };
+  return conclude({ ...about, tables }, flags.report);
 }
 
 function samplesIn(parts: readonly SeriesPart[]): number {

@@ -29,14 +29,15 @@ const NAME_LENGTH = 16;
 const BEGIN = { file: 0, rows: 0 };
 
 /**
- * Resolves with the parts that still have to be written. Some of their samples may be stored, so
- * the table must not be append-only.
+ * Resolves with the number of new samples, and with the parts that still have to be written. Some
+ * of their samples may be stored, so the table must not be append-only.
  */
 export async function streamSamples(
   sender: SenderOptions,
   parts: readonly SeriesPart[],
-): Promise<readonly SeriesPart[]> {
-  if (sumOf(parts, ({ count }) => count) < BULK_ROWS_MIN) return parts;
+): Promise<{ readonly added: number; readonly left: readonly SeriesPart[] }> {
+  let added = 0;
+  if (sumOf(parts, ({ count }) => count) < BULK_ROWS_MIN) return { added, left: parts };
   const name = randomId(NAME_LENGTH);
   const left = new Set<number>();
   const batches = batchesOf(parts, name, left);
@@ -49,21 +50,24 @@ export async function streamSamples(
     from: BEGIN,
     readAgain: readAll,
     signal: new AbortController().signal,
-    onDone: ({ rejected }) => {
+    onDone: ({ stored, rejected }) => {
+      added += stored;
       for (const { source } of rejected) left.add(source.line);
     },
   });
-  if (!(await stream.open())) return parts;
+  if (!(await stream.open())) return { added, left: parts };
   try {
     await stream.send(readAll());
   } catch (error) {
-    if (error instanceof StreamEnded) return parts;
+    if (error instanceof StreamEnded) return { added, left: parts };
     throw error;
   }
-  return parts.filter((_, at) => left.has(at));
+  return { added, left: parts.filter((_, at) => left.has(at)) };
 }
 
-/** The id of a row is the index of its part. Parts that are not wholly encoded are added to `left`. */
+/**
+ * The id of a row is the index of its part. Parts that are not wholly encoded are added to `left`.
+ */
 function batchesOf(
   parts: readonly SeriesPart[],
   origin: string,

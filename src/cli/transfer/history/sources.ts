@@ -12,6 +12,7 @@ import {
   encodeSamples,
   labelsFrom,
   MATCHES,
+  type Matcher,
   parseSelector,
 } from '../../../promql/api.ts';
 import { CommandError, EXIT } from '../../exit.ts';
@@ -38,11 +39,18 @@ const FIRST_FIELD = 1 * 8 + BYTES;
 const EXEMPLAR = 3 * 8 + BYTES;
 const DECOMPRESSED_BYTES_MAX = 2 ** 31;
 
-export const remoteRead: ReadSlice = async (peer, match, [fromMs, untilMs]) => {
+export const remoteRead: ReadSlice = (peer, match, times) =>
+  readMatching(peer, parseSelector(match), times);
+
+export async function readMatching(
+  peer: Peer,
+  matchers: readonly Matcher[],
+  [fromMs, untilMs]: MsRange,
+): ReturnType<ReadSlice> {
   const [request, query] = [new ProtobufWriter(), new ProtobufWriter()];
   query.int64(1, BigInt(fromMs));
   query.int64(2, BigInt(untilMs - 1));
-  for (const { match: type, name, value } of parseSelector(match)) {
+  for (const { match: type, name, value } of matchers) {
     const matcher = new ProtobufWriter();
     matcher.int64(1, BigInt(MATCHES.indexOf(type)));
     matcher.text(2, name);
@@ -63,7 +71,7 @@ export const remoteRead: ReadSlice = async (peer, match, [fromMs, untilMs]) => {
       `${addressOf(peer)} does not answer with samples of remote read`,
     );
   }
-};
+}
 
 function bodyOf(peer: Peer, answer: Answer): Buffer | CommandError {
   if (answer.status === 200 && answer.body) return answer.body;
@@ -72,7 +80,7 @@ function bodyOf(peer: Peer, answer: Answer): Buffer | CommandError {
   throw error;
 }
 
-function messagesIn(message: Buffer): readonly Buffer[] {
+export function messagesIn(message: Buffer): readonly Buffer[] {
   const cursor = new ProtobufCursor(message);
   const all: Buffer[] = [];
   while (cursor.at < message.length)

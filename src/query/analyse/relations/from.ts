@@ -6,7 +6,11 @@
  */
 import { assertNever } from '../../../base/assert.ts';
 import { ServiceError } from '../../../base/errors.ts';
-import { ARRIVAL_COLUMN_NAME } from '../../../base/rows/hidden-columns.ts';
+import {
+  ARRIVAL_COLUMN_NAME,
+  LOAD_COLUMN_NAME,
+  QUERIED_LOAD_COLUMN_NAME,
+} from '../../../base/rows/hidden-columns.ts';
 import type * as ast from '../../parse/ast.ts';
 import type { AnalysedRelation, Environment, NamedQueryScope, QueryScope } from '../environment.ts';
 import { analysisError, notYet } from '../errors.ts';
@@ -221,7 +225,7 @@ function tableScan(
     for (const source of schema.hidden) {
       const column = analysis.column(source.type);
       columns.push({ column, source });
-      hidden.set(source.name, column);
+      hidden.set(source.name === LOAD_COLUMN_NAME ? QUERIED_LOAD_COLUMN_NAME : source.name, column);
     }
     const timeAt = schema.columns.findIndex(({ kind }) => kind === 'time');
     const arrival = timeAt >= 0 && schema.hasArrival && hidden.get(ARRIVAL_COLUMN_NAME);
