@@ -96,7 +96,7 @@ test.each(runs)(
     const onBoth = async <T>(act: (side: (typeof sides)[0]) => Promise<T>) =>
       [await act(sides[0]), await act(sides[1])] as const;
     const expectEqualTables = async (after: string) => {
-      const [found, wanted] = await onBoth(({ rows }) => rows('SELECT * FROM sim.rows'));
+      const [found, wanted] = await onBoth(({ rows }) => rows('SELECT *, "ts:load" FROM sim.rows'));
       expect(found, `after ${after}`).toEqual(wanted);
     };
     const expectEqualChange = async (sql: string) => {
