@@ -1,7 +1,7 @@
 /**
  * Finds the servers of a command that talks to two: the source, which is usually Amazon Timestream,
  * and the target. The AWS variables and profiles hold the key of the source. If the target needs
- * another one, it is in the variables from which a server reads its own key.
+ * another one, it is in TESSERA_ACCESS_KEY and TESSERA_SECRET_KEY.
  */
 import { environmentName } from '../host/config/options.ts';
 import {

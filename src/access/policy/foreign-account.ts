@@ -25,7 +25,8 @@ export function foreignRestriction({ statements }: Policy, accountId: string): s
 
 function foreignAccountOf(statement: Statement, accountId: string): string | undefined {
   const { effect, resources, isNotResource, conditions } = statement;
-  if ((effect === 'Deny') !== isNotResource) {
+  const withholdsResources = effect === 'Deny' ? !isNotResource : isNotResource;
+  if (withholdsResources) {
     const accounts = resources
       .filter(({ isServed }) => isServed)
       .map((each) => each.otherAccount(accountId));

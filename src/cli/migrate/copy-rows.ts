@@ -21,15 +21,16 @@ import {
 } from '../../base/limits/migration.ts';
 import { sumOf } from '../../base/numbers/arithmetic.ts';
 import { quotedName } from '../../base/text/sql-quotes.ts';
+import { CommandError, EXIT } from '../exit.ts';
 import { Progress } from '../transfer/progress.ts';
 import type { Fingerprint } from './fingerprint.ts';
-import { isProven, type Period, Periods, type Run, runsOf } from './periods.ts';
+import { isProven, type Period, Periods, type Stretch, stretchesOf } from './periods.ts';
 import { type ConflictChoice, reconcileRows } from './reconcile-rows.ts';
 import { bytesPerRow, TIME_BYTES } from './row-size.ts';
 import { exceedsLimit, type Side } from './sides.ts';
 import { type StagedFiles, sendStaged, stageQuery } from './staged-files.ts';
 import { TableEvidence } from './table-evidence.ts';
-import type { Span, TablePair } from './table-pair.ts';
+import { ColumnsChanged, type Span, type TablePair } from './table-pair.ts';
 import type { Unloader } from './unload.ts';
 
 export interface CopyOptions {
@@ -50,19 +51,32 @@ export interface CopyOptions {
 const LACKING_SHARE = 1 / 10;
 /** One statement runs while the files of the one before are loaded. */
 const UNLOADS_AT_ONCE = 2;
+/** The comparison begins anew whenever the source's table gets a column. */
+const ATTEMPTS_MAX = 100;
 
 export async function copyRows(table: TablePair, options: CopyOptions): Promise<TableEvidence> {
-  const directory = join(options.workDir, `${table.name.database}.${table.name.table}`);
+  const name = `${table.name.database}.${table.name.table}`;
+  const directory = join(options.workDir, name);
   const stagingDir = join(directory, 'staged');
   const rowBytes = await bytesPerRow(table, options.span);
-  const evidence = new TableEvidence(table, { ...options, directory });
-  try {
-    await new RowCopy(table, evidence, { ...options, stagingDir, rowBytes }).run();
-  } finally {
-    if (!options.isDryRun) rmSync(stagingDir, { recursive: true, force: true });
+  let before: TableEvidence | undefined;
+  for (let attempt = 1; attempt <= ATTEMPTS_MAX; attempt++) {
+    const evidence = new TableEvidence(table, { ...options, directory });
+    evidence.addWrites(before);
+    try {
+      await new RowCopy(table, evidence, { ...options, stagingDir, rowBytes }).run();
+      if (options.isDryRun) return evidence;
+      await table.requireSameColumns();
+      rmSync(stagingDir, { recursive: true, force: true });
+      await options.unloader?.clear(table.name);
+      return evidence;
+    } catch (error) {
+      if (!(error instanceof ColumnsChanged)) throw error;
+    }
+    await table.describe(table.sides.target);
+    before = evidence;
   }
-  if (!options.isDryRun) await options.unloader?.clear(table.name);
-  return evidence;
+  throw new CommandError(EXIT.failed, `${name} keeps getting columns. Run the command again.`);
 }
 
 class RowCopy {
@@ -123,20 +137,21 @@ class RowCopy {
   async #copyWhole(periods: readonly Period[], isLacking: (period: Period) => boolean) {
     const { connections, load } = this.#options;
     const total = sumOf(periods.filter(isLacking), ({ source }) => source.rows);
-    const unloads = this.#canUnload && total >= BULK_ROWS_MIN;
-    const rowsMax = unloads
+    const viaUnload = this.#canUnload && total >= BULK_ROWS_MIN;
+    const rowsMax = viaUnload
       ? this.#statementRowsMax
       : Math.min(MIGRATION_QUERY_ROWS_MAX, Math.max(BULK_ROWS_MIN, total / connections));
-    const waiting = [...runsOf(periods, isLacking, rowsMax)];
+    const waiting = [...stretchesOf(periods, isLacking, rowsMax)];
+    const first = waiting[0]!;
     const staging: Promise<readonly StagedFiles[]>[] = [];
     const progress = new Progress('copying', total);
     try {
       while (waiting.length + staging.length > 0) {
-        for (const run of waiting.splice(
+        for (const stretch of waiting.splice(
           0,
-          (unloads ? UNLOADS_AT_ONCE : connections) - staging.length,
+          (viaUnload ? UNLOADS_AT_ONCE : connections) - staging.length,
         )) {
-          staging.push(this.#stage(run, unloads));
+          staging.push(this.#stage(stretch, viaUnload));
           // Its failure is thrown when its turn has come.
           staging.at(-1)!.catch(() => {});
         }
@@ -146,7 +161,7 @@ class RowCopy {
             version: 1,
             onDone: ({ stored, repeated, rejected }) => {
               const rows = stored + repeated + rejected.length;
-              this.#evidence.copied += stored;
+              this.#evidence.addCopied(stored, first);
               progress.add({ rows, bytes: rows });
             },
           });
@@ -154,27 +169,30 @@ class RowCopy {
       }
     } finally {
       progress.end();
+      await Promise.allSettled(staging);
     }
     await this.#table.describe(this.#table.sides.target);
   }
 
   /** A statement that exceeds the source's limit on time or memory is run again in halves. */
-  async #stage(run: Run, unloads: boolean): Promise<readonly StagedFiles[]> {
+  async #stage(stretch: Stretch, viaUnload: boolean): Promise<readonly StagedFiles[]> {
     const [table, { unloader, stagingDir }] = [this.#table, this.#options];
     const hasKey = table.dimensions
       .map(({ name }) => `${quotedName(name)} IS NOT NULL`)
       .join(' OR ');
-    const meetsRows = run.periods.some(({ target }) => target.rows > 0);
-    const rows = meetsRows ? table.rowsIn(run, `(${hasKey})`) : table.rowsIn(run);
+    const targetHasRows = stretch.periods.some(({ target }) => target.rows > 0);
+    const rows = targetHasRows ? table.rowsSql(stretch, `(${hasKey})`) : table.rowsSql(stretch);
     try {
       return [
-        await (unloads ? unloader!.stage(table, rows, run) : stageQuery(table, rows, stagingDir)),
+        await (viaUnload
+          ? unloader!.stage(table, rows, stretch)
+          : stageQuery(table, rows, stagingDir)),
       ];
     } catch (error) {
-      if (!exceedsLimit(error) || run.periods.length === 1) throw error;
+      if (!exceedsLimit(error) || stretch.periods.length === 1) throw error;
       const staged: StagedFiles[] = [];
-      for (const half of runsOf(run.periods, () => true, run.rows / 2))
-        staged.push(...(await this.#stage(half, unloads)));
+      for (const half of stretchesOf(stretch.periods, () => true, stretch.rows / 2))
+        staged.push(...(await this.#stage(half, viaUnload)));
       return staged;
     }
   }
@@ -188,33 +206,33 @@ class RowCopy {
     const rowsMax = MIGRATION_COMPARED_BYTES_MAX / this.#options.rowBytes;
     for (const period of periods)
       if (isSelected(period) && isProven(period)) evidence.addProven(period);
-    for (const run of runsOf(
+    for (const stretch of stretchesOf(
       periods,
       (period) => isSelected(period) && !isProven(period),
       rowsMax,
     )) {
-      const [first] = run.periods;
+      const [first] = stretch.periods;
       if (evidence.missing + evidence.conflicts > MIGRATION_FAILED_ROWS_MAX)
-        for (const period of run.periods) evidence.addUnproven(period);
-      else if (run.rows > rowsMax && this.#periods.canDivide(first!))
+        for (const period of stretch.periods) evidence.addUnproven(period);
+      else if (stretch.rows > rowsMax && this.#periods.canDivide(first!))
         await this.#settle(await this.#periods.divided(first!), () => true);
-      else await this.#reconcile(run, Math.ceil(run.rows / rowsMax));
+      else await this.#reconcile(stretch, Math.ceil(stretch.rows / rowsMax));
     }
   }
 
   /** Rows that cannot be divided by time are read in several parts, by the hash of their keys. */
-  async #reconcile(run: Run, parts: number): Promise<void> {
+  async #reconcile(stretch: Stretch, parts: number): Promise<void> {
     const [table, { fingerprint }] = [this.#table, this.#options];
     const key = table.columns.filter(({ isDimension }) => isDimension);
     for (let part = 0; part < parts; part++) {
       const selected = (side: Side) =>
         parts === 1
-          ? table.rowsIn(run)
-          : table.rowsIn(
-              run,
-              `abs(${fingerprint.ofRow(table.on(side, key))}) % ${parts} = ${part}`,
+          ? table.rowsSql(stretch)
+          : table.rowsSql(
+              stretch,
+              `abs(${fingerprint.ofRow(table.columnsOn(side, key))}) % ${parts} = ${part}`,
             );
-      this.#evidence.addReconciled(run, await reconcileRows(table, selected, this.#options));
+      this.#evidence.addReconciled(stretch, await reconcileRows(table, selected, this.#options));
     }
   }
 }

@@ -1,6 +1,6 @@
 /**
  * Copies scheduled queries. They arrive disabled, because a run over the incomplete rows of the
- * target would write wrong results. The cut-over enables them (cut-over.ts).
+ * target would write wrong results. The cut-over enables them (repeat-runs.ts).
  */
 import { isDeepStrictEqual } from 'node:util';
 import {
@@ -45,6 +45,31 @@ export function writesTo(
   return own?.DatabaseName === database && own.TableName === table;
 }
 
+/** Whether queries write to the table without reading it, which suggests that nobody else does. */
+export function holdsResults(name: TableName, queries: readonly ScheduledQueryDescription[]) {
+  const writers = queries.filter((query) => writesTo(query, name));
+  return writers.length > 0 && !writers.some((query) => mayRead(query, name));
+}
+
+/**
+ * Returns the tables of applications that a query reads, also through the results of other queries.
+ */
+export function inputTables(
+  query: ScheduledQueryDescription,
+  tables: readonly TableName[],
+  queries: readonly ScheduledQueryDescription[],
+): readonly TableName[] {
+  const readers = new Set([query]);
+  const read = new Set<TableName>();
+  for (const reader of readers) {
+    for (const name of tables.filter((each) => mayRead(reader, each))) {
+      read.add(name);
+      for (const writer of queries) if (writesTo(writer, name)) readers.add(writer);
+    }
+  }
+  return [...read].filter((name) => !holdsResults(name, queries));
+}
+
 /** Returns the source's queries that use only selected tables, and notes the others. */
 export async function selectedQueries(source: Side, selection: Selection, { notes }: Remarks) {
   return (await describeQueries(source)).filter((query) => {
@@ -59,7 +84,8 @@ export async function selectedQueries(source: Side, selection: Selection, { note
 }
 
 /**
- * Returns the queries that the target now has as the source does. An existing one is not changed.
+ * Returns the queries that both sides now have with the same definition. An existing one is not
+ * changed.
  */
 export async function copySchedules(
   sides: Sides,
@@ -72,7 +98,8 @@ export async function copySchedules(
     try {
       const target =
         existing.find(({ Name }) => Name === source.Name) ?? (await create(sides, source));
-      if (isDeepStrictEqual(workOf(source), workOf(target))) pairs.push({ source, target });
+      if (isDeepStrictEqual(definitionOf(source), definitionOf(target)))
+        pairs.push({ source, target });
       else
         problems.push(
           `Scheduled query ${source.Name} differs here. Delete it, and it is copied again.`,
@@ -93,7 +120,7 @@ async function create({ source, target }: Sides, query: ScheduledQueryDescriptio
     Tags.push(...(page.Tags ?? []));
   const { Name, NotificationConfiguration, ErrorReportConfiguration, KmsKeyId } = query;
   const input = {
-    ...workOf(query),
+    ...definitionOf(query),
     Name,
     NotificationConfiguration,
     ErrorReportConfiguration,
@@ -108,7 +135,7 @@ async function create({ source, target }: Sides, query: ScheduledQueryDescriptio
   return await describeQuery(target, (await target.query.send(command)).Arn);
 }
 
-function workOf({
+function definitionOf({
   QueryString,
   ScheduleConfiguration,
   TargetConfiguration,

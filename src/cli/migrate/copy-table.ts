@@ -11,16 +11,22 @@ import { writeMetrics } from '../transfer/table-metrics.ts';
 import { findTable, makeTable, rowsOf, tableHistory } from '../transfer/target-table.ts';
 import type { Remarks } from '../transfer/verdict.ts';
 import { type CopyOptions, copyRows } from './copy-rows.ts';
-import type { Sides } from './sides.ts';
+import { copyTags } from './copy-tags.ts';
+import type { Side, Sides } from './sides.ts';
 import type { TableEvidence } from './table-evidence.ts';
 import { TablePair } from './table-pair.ts';
 
-/** Returns the evidence for the table, and for its staleness markers if it holds metrics. */
+export interface CopiedTable {
+  /** The evidence for the table, and for its staleness markers if it holds metrics. */
+  readonly evidence: readonly TableEvidence[];
+  readonly tags: number;
+}
+
 export async function copyTable(
   name: TableName,
   sides: Sides,
   options: CopyOptions & { readonly remarks: Remarks },
-): Promise<readonly TableEvidence[]> {
+): Promise<CopiedTable> {
   const { source, target } = sides;
   const settings = await readSettings(source, name);
   const table = new TablePair(name, settings, sides);
@@ -30,6 +36,8 @@ export async function copyTable(
   if (existing !== undefined) await requireSameKind(table);
   if (existing !== undefined && !isSameRetention(existing.RetentionProperties, settings))
     options.remarks.notes.push(`${name.database}.${name.table} has another retention here.`);
+  const arnOn = async ({ write }: Side) => (await findTable(write, name))?.Arn;
+  const tags = options.isDryRun ? 0 : await copyTags(sides, arnOn);
   const tables = [table];
   if (settings.metrics !== undefined && !options.isDryRun)
     await writeMetrics(target.write, name, settings.metrics);
@@ -43,18 +51,9 @@ export async function copyTable(
   for (const each of tables) {
     if (!options.isDryRun || (await findTable(target.write, each.name)))
       await each.describe(target);
-    found.push(await copyAllColumns(each, options));
+    found.push(await copyRows(each, options));
   }
-  return found;
-}
-
-/** If the source has got a column meanwhile, rows may have been copied and compared without it. */
-async function copyAllColumns(table: TablePair, options: CopyOptions): Promise<TableEvidence> {
-  const evidence = await copyRows(table, options);
-  if (!(await table.describe(table.sides.source)) || options.isDryRun) return evidence;
-  const again = await copyAllColumns(table, options);
-  again.addWrites(evidence);
-  return again;
+  return { evidence: found, tags };
 }
 
 async function createCopy(table: TablePair): Promise<void> {
@@ -69,7 +68,7 @@ async function createCopy(table: TablePair): Promise<void> {
   });
 }
 
-/** If only the copy kept equal rows, it would store a row again each time that it gets it. */
+/** An append-only copy of a table with keys would store a row again each time that it gets it. */
 async function requireSameKind({ name, kind, sides }: TablePair): Promise<void> {
   const own = TableKind.fromDescription(await tableHistory(sides.target.write, name));
   if (own.hasTime === kind.hasTime && own.keepsEqualRows === kind.keepsEqualRows) return;

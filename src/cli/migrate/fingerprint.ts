@@ -4,7 +4,7 @@
  *
  *     cell   an integer that depends on every bit of its value
  *     row    the sum of its cells, each times a factor of its column, modulo a prime
- *     rows   the sum of a scrambled square of each row
+ *     rows   the sum of the rows' squares, each reduced to 31 bits
  *
  * Without the square, two rows could swap a value unnoticed. The prime and the factors are drawn
  * anew for each run, so no particular change is always missed. Any one is missed with a probability
@@ -26,7 +26,8 @@ export interface HashedColumn {
 const USUAL = { min: 2 ** -10, max: 2 ** 62, fractionScale: 2 ** 62 };
 /**
  * Multiplying a double by a power of two is exact. These factors make whole numbers of the other
- * doubles that have at least the given magnitude. Their remainder is exact too, but slow.
+ * doubles that have at least the given magnitude. The remainder of such a double is exact too, but
+ * takes long to compute.
  */
 const SCALES = [
   { magnitude: USUAL.max, factors: [] },

@@ -2,29 +2,36 @@
  * `tessera import timestream`: brings a server up to date with an Amazon Timestream account, or
  * with another Timestream-compatible server, and shows that nothing is missing.
  *
- *     each table ─► tags ─► scheduled queries ─► users ─► cut-over ─► verdict and report
+ *     databases ─► tables ─► scheduled queries ─► users ─► missed runs ─► verdict and report
  *
  * Every step first looks at both sides, so the command is always safe to repeat. Nothing in its
  * work directory affects a later run.
  */
 import { join } from 'node:path';
-import { DescribeDatabaseCommand } from '@aws-sdk/client-timestream-write';
+import type { ScheduledQueryDescription } from '@aws-sdk/client-timestream-query';
+import { sumOf } from '../../base/numbers/arithmetic.ts';
 import { randomId } from '../../host/random-id.ts';
 import { printTarget } from '../client.ts';
 import type { TableName } from '../demo/write.ts';
-import { ensureDatabase } from '../ensure-database.ts';
 import { EXIT, exitWith } from '../exit.ts';
 import type { TimestreamFlags } from '../flags.ts';
 import { stagingBuckets } from '../transfer/bucket-inputs.ts';
 import { CONNECTIONS_MAX, timeOf, usage, wholeNumber } from '../transfer/import-flags.ts';
 import { conclude, isComplete, printLines, Remarks } from '../transfer/verdict.ts';
+import { copyDatabase, describeDatabase } from './copy-database.ts';
 import type { CopyOptions } from './copy-rows.ts';
-import { copySchedules, describeQueries, selectedQueries, writesTo } from './copy-schedules.ts';
-import { copyTable } from './copy-table.ts';
-import { copyTags } from './copy-tags.ts';
-import { cutOver } from './cut-over.ts';
+import {
+  copySchedules,
+  describeQueries,
+  holdsResults,
+  inputTables,
+  selectedQueries,
+  writesTo,
+} from './copy-schedules.ts';
+import { type CopiedTable, copyTable } from './copy-table.ts';
 import { printPlan } from './dry-run.ts';
 import { Fingerprint } from './fingerprint.ts';
+import { repeatRuns } from './repeat-runs.ts';
 import { type Selection, select } from './selection.ts';
 import { explainOnSide, openSides, type Sides } from './sides.ts';
 import type { TableEvidence } from './table-evidence.ts';
@@ -32,7 +39,6 @@ import { ALL_TIME, LOAD_PREFIX } from './table-pair.ts';
 import { Unloader } from './unload.ts';
 
 const ID_LENGTH = 12;
-const NANOS_PER_MS = 1_000_000n;
 
 export async function importTimestream(flags: TimestreamFlags): Promise<void> {
   let sides: Sides | undefined;
@@ -48,6 +54,8 @@ export async function importTimestream(flags: TimestreamFlags): Promise<void> {
 async function optionsOf(flags: TimestreamFlags, { source }: Sides): Promise<CopyOptions> {
   const { from, staging, dryRun: isDryRun = false } = flags;
   if (flags.cutOver && isDryRun) throw usage('give either --cut-over or --dry-run');
+  if (flags.cutOver && from !== undefined)
+    throw usage('a cut-over has to find the first row of a switched application; omit --from');
   const load = LOAD_PREFIX + randomId(ID_LENGTH);
   return {
     span: from === undefined ? ALL_TIME : { ...ALL_TIME, from: timeOf('--from', from) },
@@ -83,40 +91,43 @@ class Migration {
     const { source, target } = sides;
     const { isDryRun } = this.#options;
     const selection = await select(source, flags.only, remarks);
+    let tags = 0;
     if (!isDryRun) {
       printLines([`${selection.tables.length} tables are copied from ${source.server.url}.`]);
       printTarget(target.server);
-      for (const name of selection.databases) await ensureDatabase(target.write, name);
+      for (const name of selection.databases) tags += await copyDatabase(name, sides);
     }
-    // A cut-over repeats the runs after these, so their results must be among the copied rows.
+    const startedMs = await target.nowMs();
     const queries = await selectedQueries(source, selection, remarks);
-    const isResult = (name: TableName) => queries.some((query) => writesTo(query, name));
-    const tables = await this.#copyTables(selection.tables, isResult);
+    const tables = await this.#copyTables(selection.tables, queries);
+    const evidence = [...tables.values()].flatMap((table) => table.evidence);
     if (isDryRun) {
       remarks.notes.push(`${queries.length} scheduled queries would be copied.`);
       await this.#copyUsers(selection);
-      await printPlan(source, [...tables.values()].flat(), remarks);
+      await printPlan(source, evidence, remarks);
       return remarks.problems.length === 0 ? EXIT.ok : EXIT.failed;
     }
-    const tags = await copyTags(sides, selection);
+    tags += sumOf([...tables.values()], (table) => table.tags);
     const pairs = await copySchedules(sides, queries, remarks);
     remarks.notes.push(`${tags} tags and ${pairs.length} scheduled queries are copied.`);
     await this.#copyUsers(selection);
-    const isSound = [...tables.values()].flat().every(({ outcome }) => isComplete(outcome));
-    if (flags.cutOver && isSound && remarks.problems.length === 0) {
-      const inputs = [...tables].filter(([name]) => !isResult(name));
-      const times = inputs.flatMap(([, found]) =>
-        found.flatMap(({ firstOtherTime }) => firstOtherTime ?? []),
+    const hasSucceeded =
+      evidence.every(({ outcome }) => isComplete(outcome)) && remarks.problems.length === 0;
+    const isCutOver = flags.cutOver === true && hasSucceeded;
+    const inputsOf = (query: ScheduledQueryDescription) =>
+      inputTables(query, selection.tables, queries).map(
+        (name) => tables.get(name)!.evidence[0]!.times,
       );
-      const divergedMs = Math.min(...times.map((time) => Number(time / NANOS_PER_MS)));
-      await cutOver(target, pairs, { divergedMs, remarks });
-    } else if (pairs.some((pair) => pair.source.State !== pair.target.State))
+    await repeatRuns(target, pairs, { startedMs, isCutOver, inputsOf, remarks });
+    if (
+      !isCutOver &&
+      pairs.some((pair) => pair.source.State === 'ENABLED' && pair.target.State === 'DISABLED')
+    )
       remarks.notes.push('Scheduled queries stay disabled until a run with --cut-over succeeds.');
-    return this.#conclude([...tables.values()].flat());
+    return this.#conclude(evidence);
   }
 
-  /** `isResult` tells the tables that scheduled queries of the source write to. */
-  async #copyTables(names: readonly TableName[], isResult: (name: TableName) => boolean) {
+  async #copyTables(names: readonly TableName[], queries: readonly ScheduledQueryDescription[]) {
     const hereQueries = await describeQueries(this.#sides.target);
     const copy = (name: TableName) => {
       // Once a query has run here, its results are based on more rows than those of the source.
@@ -127,20 +138,21 @@ class Migration {
       printLines([`${name.database}.${name.table}`]);
       return copyTable(name, this.#sides, { ...this.#options, conflicts, remarks: this.#remarks });
     };
-    const tables = new Map<TableName, readonly TableEvidence[]>();
+    const tables = new Map<TableName, CopiedTable>();
     for (const name of names) tables.set(name, await copy(name));
     if (!this.#flags.cutOver) return tables;
     // A table that has had new rows is compared once more, to see whether more of them are coming.
     for (const [name, first] of tables) {
-      if (isResult(name) || !first.some(hasWritten)) continue;
+      if (holdsResults(name, queries) || !first.evidence.some(hasWritten)) continue;
       const second = await copy(name);
-      if (second.some(hasWritten)) {
+      if (second.evidence.some(hasWritten)) {
         const advice = 'Switch its remaining writers, and repeat the cut-over.';
         this.#remarks.problems.push(
           `${name.database}.${name.table} still gets rows in the source. ${advice}`,
         );
       }
-      for (const [at, evidence] of second.entries()) evidence.addWrites(first[at]);
+      for (const [at, evidence] of second.evidence.entries())
+        evidence.addWrites(first.evidence[at]);
       tables.set(name, second);
     }
     return tables;
@@ -151,8 +163,7 @@ class Migration {
     if (!this.#flags.users)
       return void this.#remarks.notes.push('Users are copied only with --users.');
     const [, , , region, account = ''] = arn.split(':');
-    const describing = new DescribeDatabaseCommand({ DatabaseName: databases[0] });
-    const own = isDryRun ? arn : (await target.write.send(describing)).Database!.Arn!;
+    const own = isDryRun ? arn : (await describeDatabase(target, databases[0]!)).Arn!;
     const accounts = {
       source: account,
       target: own.split(':')[4]!,

@@ -31,7 +31,7 @@ export interface Period extends Span {
 }
 
 /** Consecutive periods, which one statement reads. */
-export interface Run extends Span {
+export interface Stretch extends Span {
   readonly periods: readonly Period[];
   /** The rows of the side that has more, summed over its periods. */
   readonly rows: number;
@@ -70,15 +70,17 @@ export class Periods {
     for (let level = 0; level < LENGTHS.length - 1; level++) {
       const isLarge = (period: Period) =>
         period.level === level && rowsOf(period) > rowsMax && this.canDivide(period);
-      periods = await this.#replaced(periods, isLarge, (run) => this.#read(run, level + 1, false));
+      periods = await this.#replaced(periods, isLarge, (stretch) =>
+        this.#read(stretch, level + 1, false),
+      );
     }
     return periods;
   }
 
   /** Reads the selected periods anew on both sides, with their fingerprints. */
   fingerprinted(periods: readonly Period[], isSelected: (period: Period) => boolean) {
-    return this.#replaced(periods, isSelected, (run) =>
-      this.#read(run, run.periods[0]!.level, true),
+    return this.#replaced(periods, isSelected, (stretch) =>
+      this.#read(stretch, stretch.periods[0]!.level, true),
     );
   }
 
@@ -94,11 +96,11 @@ export class Periods {
   async #replaced(
     periods: readonly Period[],
     isSelected: (period: Period) => boolean,
-    read: (run: Run) => Promise<readonly Period[]>,
+    read: (stretch: Stretch) => Promise<readonly Period[]>,
   ): Promise<readonly Period[]> {
     let all = periods.filter((period) => !isSelected(period));
-    for (const run of runsOf(periods, isSelected, MIGRATION_FINGERPRINT_ROWS_MAX))
-      all = all.concat(await read(run));
+    for (const stretch of stretchesOf(periods, isSelected, MIGRATION_FINGERPRINT_ROWS_MAX))
+      all = all.concat(await read(stretch));
     return all.sort((a, b) => (a.from < b.from ? -1 : 1));
   }
 
@@ -108,7 +110,7 @@ export class Periods {
       return await this.#readAtOnce(span, level, isFingerprinted);
     } catch (error) {
       const length = LENGTHS[level]![1];
-      // Most rows lie between 1970 and now.
+      // The middle is taken between 1970 and now, where most rows are.
       const ends = larger(span.from, 0n) + smaller(span.until, BigInt(Date.now()) * 1_000_000n);
       const middle = (ends / 2n / length) * length;
       const canHalve = this.#table.kind.hasTime && span.from < middle && middle < span.until;
@@ -137,7 +139,7 @@ export class Periods {
     for (const columns of isFingerprinted ? this.#columnGroups() : [undefined]) {
       const [there, here] = await Promise.all(
         [sides.source, sides.target].map((side) =>
-          this.#table.isOn(side) ? side.rows(this.#sql(side, span, level, columns)) : [],
+          this.#table.existsOn(side) ? side.rows(this.#sql(side, span, level, columns)) : [],
         ),
       );
       for (const [start, rows, sum] of there!) {
@@ -176,7 +178,7 @@ export class Periods {
     const { hasTime } = table.kind;
     const values = [
       `${hasTime ? `bin(time, ${LENGTHS[level]![0]})` : 'from_nanoseconds(0)'} AS period`,
-      ...(columns ? [`${this.#fingerprint.ofRow(table.on(side, columns))} AS hash`] : []),
+      ...(columns ? [`${this.#fingerprint.ofRow(table.columnsOn(side, columns))} AS hash`] : []),
       ...(isTarget ? [`coalesce(${LOAD_OF_ROW} LIKE '${LOAD_PREFIX}%', false) AS is_copied`] : []),
       ...(isTarget && hasTime ? ['time'] : []),
     ];
@@ -185,7 +187,7 @@ export class Periods {
     const totals = ['to_nanoseconds(period)', 'count(*)', sum(summand)];
     if (isTarget) totals.push('count_if(is_copied)', sum(`if(is_copied, ${summand}, 0)`));
     if (isTarget && hasTime) totals.push('to_nanoseconds(min(if(is_copied, NULL, time)))');
-    const rows = `SELECT ${values.join(', ')} FROM ${table.rowsIn(span)}`;
+    const rows = `SELECT ${values.join(', ')} FROM ${table.rowsSql(span)}`;
     return `SELECT ${totals.join(', ')} FROM (${rows}) GROUP BY period`;
   }
 }
@@ -193,15 +195,15 @@ export class Periods {
 /**
  * Joins consecutive selected periods of one length, as long as they have at most `rowsMax` rows.
  */
-export function runsOf(
+export function stretchesOf(
   periods: readonly Period[],
   isSelected: (period: Period) => boolean,
   rowsMax: number,
-): readonly Run[] {
-  const runs: { from: bigint; until: bigint; periods: Period[]; rows: number }[] = [];
+): readonly Stretch[] {
+  const stretches: { from: bigint; until: bigint; periods: Period[]; rows: number }[] = [];
   for (const [at, period] of periods.entries()) {
     if (!isSelected(period)) continue;
-    const [last, before] = [runs.at(-1), periods[at - 1]];
+    const [last, before] = [stretches.at(-1), periods[at - 1]];
     const continues =
       last !== undefined && last.periods.at(-1) === before && before?.level === period.level;
     if (continues && last.rows + rowsOf(period) <= rowsMax) {
@@ -209,14 +211,14 @@ export function runsOf(
       last.until = period.until;
       last.rows += rowsOf(period);
     } else
-      runs.push({
+      stretches.push({
         from: period.from,
         until: period.until,
         periods: [period],
         rows: rowsOf(period),
       });
   }
-  return runs;
+  return stretches;
 }
 
 function rowsOf({ source, target }: Period): number {

@@ -5,7 +5,7 @@
  *     there is none                             the row is copied
  *     it is equal                               nothing
  *     it differs, and is an untouched copy      the source has corrected it, so it is replaced
- *     it differs, and was written by a client   a conflict, which the user has to decide
+ *     it differs, and was written otherwise    a conflict, which the user has to decide
  *
  * A copy has version 1, and each replacement the next one. Its version thus never exceeds that in
  * the source, so an application can go on correcting the row after it has switched.
@@ -43,6 +43,8 @@ export interface Reconciled {
   readonly missing: readonly { readonly row: TextRow; readonly reason: string }[];
   /** The time of the first row that a client has written, and that the source does not have. */
   readonly firstOtherTime: bigint | undefined;
+  /** The time of the first row that has been copied or corrected. */
+  readonly firstWrittenTime: bigint | undefined;
 }
 
 interface Difference {
@@ -62,12 +64,12 @@ interface Rejection {
 }
 
 /**
- * A rejection may name the version of a row that has been replaced since, so it can take several.
+ * A rejection may name the version of a row that has been replaced since, so a replacement can take
+ * several attempts.
  */
 const REPLACING_ROUNDS_MAX = 20;
-const HOUR_MS = 3_600_000;
 
-/** `selected` returns what follows FROM on one side. */
+/** `selected` returns a result of TablePair.rowsSql() for each side. */
 export async function reconcileRows(
   table: TablePair,
   selected: (side: Side) => string,
@@ -80,8 +82,8 @@ export async function reconcileRows(
   const rejections = new Map<TextRow, Rejection>();
   const send = (rows: readonly TextRow[], version: number) =>
     sendRows(table, rows, { ...options, version }, rejections);
-  const mayReplace = (load: string | null, version: number) =>
-    options.conflicts === 'replace' || isOfMigration(load) || (load !== null && version === 1);
+  const mayReplace = (load: string | null) =>
+    options.conflicts === 'replace' || isOfMigration(load);
 
   const first = await compare();
   let last = first;
@@ -93,7 +95,7 @@ export async function reconcileRows(
       const byVersion = new Map<number, TextRow[]>();
       for (const [row, load] of last.changed) {
         const version = rejections.get(row)?.storedVersion;
-        if (version === undefined || !mayReplace(load, version)) continue;
+        if (version === undefined || !mayReplace(load)) continue;
         if (!byVersion.get(version)?.push(row)) byVersion.set(version, [row]);
       }
       if (byVersion.size === 0) break;
@@ -104,9 +106,7 @@ export async function reconcileRows(
 
   const unequal = [...last.absent, ...last.changed.keys()];
   const isExpiring = await expiryTest(table, unequal.length > 0);
-  const isConflict = (row: TextRow) =>
-    last.changed.has(row) &&
-    !mayReplace(last.changed.get(row)!, rejections.get(row)?.storedVersion ?? 1);
+  const isConflict = (row: TextRow) => last.changed.has(row) && !mayReplace(last.changed.get(row)!);
   const lasting = unequal.filter((row) => !isExpiring(row));
   const conflicts = lasting.filter(isConflict);
   const unwritten = new Set(lasting.filter((row) => !isConflict(row)));
@@ -114,6 +114,8 @@ export async function reconcileRows(
   const isWritten = (row: TextRow) =>
     options.isDryRun ? unwritten.has(row) : !isStillUnequal.has(row);
   const others = [...conflicts, ...last.onlyHere.filter((row) => !isOfMigration(row.at(-1)!))];
+  const earliest = (rows: readonly TextRow[]) =>
+    table.kind.hasTime && rows.length > 0 ? rows.map(timeOf).reduce(smaller) : undefined;
   return {
     sourceRows: sourceRows.length,
     targetRows: last.targetRows,
@@ -129,15 +131,15 @@ export async function reconcileRows(
           rejections.get(row)?.reason ?? 'The target has accepted it, but does not return it.',
       };
     }),
-    firstOtherTime:
-      table.kind.hasTime && others.length > 0 ? others.map(timeOf).reduce(smaller) : undefined,
+    firstOtherTime: earliest(others),
+    firstWrittenTime: earliest([...first.absent, ...first.changed.keys()].filter(isWritten)),
   };
 }
 
 /** Each row has a cell for each of the table's columns. Those of the target end with their load. */
 async function readRows(table: TablePair, side: Side, rows: string): Promise<readonly TextRow[]> {
-  if (!table.isOn(side)) return [];
-  const own = table.on(side);
+  if (!table.existsOn(side)) return [];
+  const own = table.columnsOn(side);
   const names = own.map(({ name }) => quotedName(name));
   const isTarget = side === table.sides.target;
   const order = table.kind.keepsEqualRows && !isTarget ? ' ORDER BY time' : '';
@@ -216,13 +218,9 @@ function storedVersion(reason: string, sent: number): number | undefined {
 
 /** Returns a test for rows that the source's retention has ended, or is about to end. */
 async function expiryTest(table: TablePair, isNeeded: boolean) {
-  const { retention } = table.settings;
-  if (!isNeeded || !table.kind.hasTime || retention === undefined) return () => false;
-  const hours =
-    retention.MemoryStoreRetentionPeriodInHours! +
-    24 * retention.MagneticStoreRetentionPeriodInDays!;
-  const now = await table.sides.target.rows('SELECT to_milliseconds(now())');
-  const keptFromMs = Number(now[0]![0]) - hours * HOUR_MS + MIGRATION_EXPIRY_MARGIN_MS;
+  if (!isNeeded || table.retentionMs === Infinity) return () => false;
+  const nowMs = await table.sides.target.nowMs();
+  const keptFromMs = nowMs - table.retentionMs + MIGRATION_EXPIRY_MARGIN_MS;
   return (row: TextRow) => timeOf(row) < BigInt(keptFromMs) * 1_000_000n;
 }
 

@@ -11,10 +11,10 @@ export const TIME_BYTES = 8;
 
 export async function bytesPerRow(table: TablePair, span: Span): Promise<number> {
   const { source } = table.sides;
-  if (!table.isOn(source)) return TIME_BYTES;
-  const columns = table.on(source);
+  if (!table.existsOn(source)) return TIME_BYTES;
+  const columns = table.columnsOn(source);
   const list = columns.map(({ name }) => quotedName(name)).join(', ');
-  const rows = await source.rows(`SELECT ${list} FROM ${table.rowsIn(span)} LIMIT ${SAMPLE_ROWS}`);
+  const rows = await source.rows(`SELECT ${list} FROM ${table.rowsSql(span)} LIMIT ${SAMPLE_ROWS}`);
   const bytes = sumOf(rows, (row) =>
     sumOf([...columns.entries()], ([at, column]) => bytesOf(column, row[at])),
   );

@@ -54,7 +54,7 @@ export async function select(
   };
 }
 
-/** A copy of a view's rows would not follow its source, so each view is reported instead. */
+/** A copy of a view's rows would not be kept up to date, so each view is reported instead. */
 async function withoutViews(source: Side, names: readonly TableName[], { notes }: Remarks) {
   const tables: TableName[] = [];
   for (const name of names) {

@@ -55,6 +55,11 @@ export class Side {
     });
   }
 
+  /** Returns the time on this side's clock. */
+  async nowMs(): Promise<number> {
+    return Number((await this.rows('SELECT to_milliseconds(now())'))[0]![0]);
+  }
+
   /** Counts the client's queries, and attributes its errors to this side. */
   watch(client: { readonly middlewareStack: object }): void {
     const stack = client.middlewareStack as TimestreamQueryClient['middlewareStack'];

@@ -34,7 +34,7 @@ export interface Sending {
 const NAME_LENGTH = 16;
 const REQUESTS_AT_ONCE = 8;
 
-/** `rows` is what follows FROM. */
+/** `rows` is a result of TablePair.rowsSql(). */
 export async function stageQuery(table: TablePair, rows: string, directory: string) {
   const { query: client, server } = table.sides.source;
   const staged = newFile(directory, 'csv.gz');
@@ -51,7 +51,7 @@ export async function stageQuery(table: TablePair, rows: string, directory: stri
 /** Each row has a cell for each of the table's columns. */
 export function stageRows(table: TablePair, rows: readonly TextRow[], directory: string) {
   const staged = newFile(directory, 'csv');
-  const own = table.on(table.sides.source);
+  const own = table.columnsOn(table.sides.source);
   const positions = own.map((column) => table.columns.indexOf(column));
   const lines = rows.map((row) =>
     csvLine(
@@ -68,9 +68,10 @@ export async function sendStaged(table: TablePair, staged: StagedFiles, sending:
   const { inputs, paths, kind } = staged;
   const { load, version, onDone } = sending;
   const { mapping, sides, name } = table;
-  const columns = table.on(sides.source).map((column) => table.aliasOf(column));
+  const columns = table.columnsOn(sides.source).map((column) => table.aliasOf(column));
   const parsers = new ParseThreads();
   try {
+    await table.requireSameColumns();
     const opened = [];
     for (const path of paths)
       opened.push(await exportedFile(inputs, path, { kind, columns, mapping }));

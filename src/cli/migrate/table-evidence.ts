@@ -5,11 +5,11 @@
 import { mkdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Nanos } from '../../base/brand.ts';
-import { smaller } from '../../base/numbers/arithmetic.ts';
 import type { TextRow } from '../../codecs/text/api.ts';
 import { nanosText } from '../inspect/text.ts';
 import { RejectedRows } from '../transfer/rejected-rows.ts';
 import type { TableOutcome } from '../transfer/verdict.ts';
+import type { InputTimes } from './missed-runs.ts';
 import type { Period } from './periods.ts';
 import type { ConflictChoice, Reconciled } from './reconcile-rows.ts';
 import type { Span, TablePair } from './table-pair.ts';
@@ -26,7 +26,7 @@ interface PeriodEvidence {
   readonly fingerprint?: string;
 }
 
-const CONFLICT = 'A client has written other values for this row on the target.';
+const CONFLICT = 'The target has other values for this row, which no migration has written.';
 
 export class TableEvidence {
   sourceRows = 0;
@@ -41,11 +41,12 @@ export class TableEvidence {
   unverified = 0;
   /** Only a dry run estimates this. */
   bytesToScan = 0;
-  /** The time of the first row that a client has written, and that the source does not have. */
-  firstOtherTime: bigint | undefined;
   /** Why the first missing row is missing. */
   reason: string | undefined;
   readonly #table: TablePair;
+  readonly #isDryRun: boolean;
+  #divergedMs = Infinity;
+  #writtenMs = Infinity;
   readonly #periods: PeriodEvidence[] = [];
   readonly #keepsConflicts: boolean;
   readonly #unstored: RejectedRows | undefined;
@@ -60,6 +61,7 @@ export class TableEvidence {
     },
   ) {
     this.#table = table;
+    this.#isDryRun = options.isDryRun;
     this.#keepsConflicts = options.conflicts === 'keep';
     if (!options.isDryRun)
       this.#unstored = new RejectedRows(join(options.directory, 'rejected.csv'), 0);
@@ -67,16 +69,29 @@ export class TableEvidence {
 
   get outcome(): TableOutcome {
     const { database, table } = this.#table.name;
-    const { firstOtherTime: _time, bytesToScan: _bytes, ...counts } = { ...this };
+    const { bytesToScan: _bytes, ...counts } = { ...this };
     const periods = this.#periods.toSorted((a, b) => (a.from! < b.from! ? -1 : 1));
     const file = this.#unstored?.bytes ? this.#unstored.path : undefined;
     return { table: `${database}.${table}`, ...counts, file, periods };
   }
 
+  get times(): InputTimes {
+    const { retentionMs } = this.#table;
+    return { divergedMs: this.#divergedMs, writtenMs: this.#writtenMs, retentionMs };
+  }
+
+  /** Adds rows that have been copied without a comparison. None is earlier than the span. */
+  addCopied(rows: number, { from }: Span): void {
+    this.copied += rows;
+    if (rows > 0 && this.#table.kind.hasTime) this.#writtenMs = earlier(this.#writtenMs, from);
+  }
+
   /** Counts what an earlier pass of the same run has written. */
-  addWrites(earlier: TableEvidence | undefined): void {
-    this.copied += earlier?.copied ?? 0;
-    this.corrected += earlier?.corrected ?? 0;
+  addWrites(before: TableEvidence | undefined): void {
+    if (before === undefined) return;
+    this.copied += before.copied;
+    this.corrected += before.corrected;
+    this.#writtenMs = Math.min(this.#writtenMs, before.#writtenMs);
   }
 
   addProven(period: Period): void {
@@ -85,7 +100,7 @@ export class TableEvidence {
     const { fingerprint } = source;
     this.#add(period, { ...rowsOf(period), comparedBy, isComplete: true, fingerprint });
     this.onlyHere += target.rows - source.rows;
-    if (target.rows > source.rows) this.#noteOther(firstOtherTime);
+    if (target.rows > source.rows) this.#divergedMs = earlier(this.#divergedMs, firstOtherTime);
   }
 
   /** Adds a period that a dry run would copy as a whole. */
@@ -102,7 +117,7 @@ export class TableEvidence {
 
   addReconciled(span: Span, found: Reconciled): void {
     const { sourceRows, targetRows, conflicts, missing } = found;
-    const isPlanned = this.#unstored === undefined && found.copied + found.corrected > 0;
+    const isPlanned = this.#isDryRun && found.copied + found.corrected > 0;
     const isComplete = conflicts.length + missing.length === 0 && !isPlanned;
     this.#add(span, { sourceRows, targetRows, comparedBy: 'rows', isComplete });
     for (const name of ['copied', 'corrected', 'onlyHere', 'expiring'] as const)
@@ -110,7 +125,8 @@ export class TableEvidence {
     this[this.#keepsConflicts ? 'kept' : 'conflicts'] += conflicts.length;
     this.missing += missing.length;
     this.reason ??= missing[0]?.reason;
-    this.#noteOther(found.firstOtherTime);
+    this.#divergedMs = earlier(this.#divergedMs, found.firstOtherTime);
+    this.#writtenMs = earlier(this.#writtenMs, found.firstWrittenTime);
     this.#save([...missing, ...conflicts.map((row) => ({ row, reason: CONFLICT }))]);
   }
 
@@ -122,10 +138,6 @@ export class TableEvidence {
     this.#periods.push({ ...times, ...found });
     this.sourceRows += found.sourceRows;
     this.targetRows += found.targetRows;
-  }
-
-  #noteOther(time: bigint | undefined): void {
-    if (time !== undefined) this.firstOtherTime = smaller(this.firstOtherTime ?? time, time);
   }
 
   #save(rows: readonly { readonly row: TextRow; readonly reason: string }[]): void {
@@ -143,6 +155,10 @@ export class TableEvidence {
       }),
     );
   }
+}
+
+function earlier(ms: number, nanos: bigint | undefined): number {
+  return nanos === undefined ? ms : Math.min(ms, Number(nanos / 1_000_000n));
 }
 
 function rowsOf({ source, target }: Period) {

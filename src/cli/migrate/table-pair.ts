@@ -28,6 +28,12 @@ export const LOAD_OF_ROW = quotedName(QUERIED_LOAD_COLUMN_NAME);
 const TIME: TableColumn = { name: 'time', type: 'timestamp', isDimension: true };
 const MEASURE_NAME: TableColumn = { name: 'measure_name', type: 'varchar', isDimension: true };
 
+const HOUR_MS = 3_600_000;
+
+export class ColumnsChanged extends Error {
+  override readonly name = 'ColumnsChanged';
+}
+
 export class TablePair {
   readonly name: TableName;
   readonly sides: Sides;
@@ -61,23 +67,42 @@ export class TablePair {
       });
     const before = this.#own.get(side);
     const own = [...(this.kind.hasTime ? [TIME, MEASURE_NAME] : []), ...named];
+    if (own.length === before?.length && own.every((column) => includes(before, column)))
+      return false;
     this.#own.set(side, own);
     this.columns = [...this.columns, ...own.filter((column) => !includes(this.columns, column))];
-    return JSON.stringify(before) !== JSON.stringify(own);
+    return true;
+  }
+
+  /**
+   * Throws ColumnsChanged if the source has got a column. The rows that have been read until now
+   * may then lack it, and must neither be written nor count as compared.
+   */
+  async requireSameColumns(): Promise<void> {
+    if (await this.describe(this.sides.source)) throw new ColumnsChanged();
+  }
+
+  /** The time for which the source keeps a row. */
+  get retentionMs(): number {
+    const { retention } = this.settings;
+    if (retention === undefined || !this.kind.hasTime) return Infinity;
+    const { MemoryStoreRetentionPeriodInHours: hours, MagneticStoreRetentionPeriodInDays: days } =
+      retention;
+    return (hours! + 24 * days!) * HOUR_MS;
   }
 
   /** Whether the table can be queried on this side. */
-  isOn(side: Side): boolean {
+  existsOn(side: Side): boolean {
     return this.#own.has(side);
   }
 
   /** Returns those of the columns that this side has. */
-  on(side: Side, columns = this.columns): readonly TableColumn[] {
+  columnsOn(side: Side, columns = this.columns): readonly TableColumn[] {
     return columns.filter((column) => includes(this.#own.get(side) ?? [], column));
   }
 
-  /** Returns what follows FROM. */
-  rowsIn({ from, until }: Span, ...others: readonly string[]): string {
+  /** Returns the SQL that follows FROM in a query of these rows. */
+  rowsSql({ from, until }: Span, ...others: readonly string[]): string {
     const conditions = [
       ...(this.kind.hasTime && from > ALL_TIME.from ? [`time >= ${timeLiteral(from)}`] : []),
       ...(this.kind.hasTime && until < ALL_TIME.until ? [`time < ${timeLiteral(until)}`] : []),
@@ -89,7 +114,9 @@ export class TablePair {
 
   /** The columns of the source besides the time and the measure name. */
   get namedColumns(): readonly TableColumn[] {
-    return this.on(this.sides.source).filter((each) => each !== TIME && each !== MEASURE_NAME);
+    return this.columnsOn(this.sides.source).filter(
+      (each) => each !== TIME && each !== MEASURE_NAME,
+    );
   }
 
   get dimensions(): readonly TableColumn[] {
@@ -103,13 +130,13 @@ export class TablePair {
 
   /** The select list of staged files. */
   get stagedColumns(): string {
-    const own = this.on(this.sides.source);
+    const own = this.columnsOn(this.sides.source);
     return own.map((each) => `${quotedName(each.name)} AS ${this.aliasOf(each)}`).join(', ');
   }
 
   /** Maps the columns of staged files to those of the table. */
   get mapping(): Mapping {
-    const own = this.on(this.sides.source);
+    const own = this.columnsOn(this.sides.source);
     const time = this.kind.hasTime ? TIME.name : undefined;
     return exactMapping(this.name, this.namedColumns, time, (name) =>
       this.aliasOf(own.find((each) => each.name === name)!),

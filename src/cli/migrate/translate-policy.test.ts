@@ -36,7 +36,7 @@ test('what is about other accounts, regions and services is left out', () => {
   ).toMatchObject({ statements: undefined, allowsTimestream: false, refusal: undefined });
   expect(translated({ Effect: 'Allow', NotAction: 'kms:*', NotResource: elsewhere })).toMatchObject(
     {
-      statements: [{ Effect: 'Allow', Action: '*', Resource: '*' }],
+      statements: [{ Effect: 'Allow', NotAction: ['iam:*'], Resource: '*' }],
       allowsTimestream: true,
     },
   );
@@ -51,4 +51,13 @@ test.each([
   expect(translated({ ...SELECT, Effect: 'Deny', Resource: '*', Condition }).refusal).toMatch(
     /condition key/,
   );
+});
+
+test('a copy may neither manage users, nor delete rows in place of their table', () => {
+  const all = { Effect: 'Allow', Action: ['*', 'iam:CreateUser'], Resource: '*' };
+  const kept = { Effect: 'Deny', Action: 'timestream:DeleteTable', Resource: '*' };
+  expect(translated(all, kept).statements).toMatchObject([
+    { Action: ['timestream:*', 's3:*'] },
+    { Action: ['timestream:DeleteTable', 'timestream:DeleteRecords'] },
+  ]);
 });

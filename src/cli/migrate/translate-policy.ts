@@ -37,6 +37,14 @@ interface Statement {
   readonly Condition?: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
 }
 
+/** No copy may manage users. AWS decides that in another region, and for another set of users. */
+const DATA_ACTIONS = ['timestream:*', 's3:*'];
+/** Actions that AWS lacks. Each is withheld from whoever may not do one of the similar ones. */
+const IMPLIED = [
+  ['DeleteRecords', ['DeleteTable', 'WriteRecords']],
+  ['UpdateRecords', ['WriteRecords']],
+] as const;
+
 export function translatePolicy(text: string, accounts: Accounts): TranslatedPolicy {
   const { Version, Statement: given } = JSON.parse(text) as {
     readonly Version?: string;
@@ -64,8 +72,8 @@ export function translatePolicy(text: string, accounts: Accounts): TranslatedPol
 
 /** Returns undefined if the statement applies to nothing that the target has. */
 function translated(statement: Statement, accounts: Accounts): Statement | undefined {
-  const { Sid, Effect, Action, NotAction, Resource, NotResource, Condition } = statement;
-  const actions = listOf(Action ?? NotAction).filter(isServedAction);
+  const { Sid, Effect, Action, Resource, NotResource, Condition } = statement;
+  const actions = actionsOf(statement);
   const resources = listOf(Resource ?? NotResource).flatMap((arn) => movedArn(arn, accounts) ?? []);
   if ((Action && actions.length === 0) || (Resource && resources.length === 0)) return undefined;
   const moved = (_: string, value: unknown) =>
@@ -83,19 +91,32 @@ function translated(statement: Statement, accounts: Accounts): Statement | undef
   };
 }
 
-/**
- * Decides the conditions on the region of a request. Returns false if one of them does not hold.
+/** Returns the list for the statement's Action or NotAction. */
+function actionsOf({ Effect, Action, NotAction }: Statement): readonly string[] {
+  const served = listOf(Action ?? NotAction).filter(isServedAction);
+  if (Effect === 'Allow' && Action !== undefined)
+    return served.flatMap((action) =>
+      /^iam:/i.test(action) ? [] : action.startsWith('*') ? DATA_ACTIONS : action,
+    );
+  if (Effect === 'Deny' && NotAction !== undefined) return served;
+  // The list names what is withheld.
+  const has = (name: string) => served.some((each) => matches(each, `timestream:${name}`));
+  const implied = IMPLIED.filter(([name, by]) => !has(name) && by.some(has));
+  const iam = Effect === 'Allow' ? ['iam:*'] : [];
+  return [...served, ...implied.map(([name]) => `timestream:${name}`), ...iam];
+}
+
+/** Decides the conditions on the region of a request. Returns false if one of them does not hold.
  */
 function inRegion(conditions: NonNullable<Statement['Condition']>, region: string | undefined) {
   const left: Record<string, Record<string, unknown>> = {};
   for (const [operator, keys] of Object.entries(conditions)) {
-    const [, not] = /^String(Not)?(?:Equals|Like)(?:IfExists)?$/.exec(operator) ?? [null, null];
+    const isComparison = /^String(?:Not)?(?:Equals|Like)(?:IfExists)?$/.test(operator);
     for (const [key, values] of Object.entries(keys)) {
-      if (region === undefined || not === null || key.toLowerCase() !== 'aws:requestedregion')
+      if (region === undefined || !isComparison || key.toLowerCase() !== 'aws:requestedregion')
         left[operator] = { ...left[operator], [key]: values };
       else if (
-        listOf(values as Texts).some((each) => matches(each, region)) ===
-        (not !== undefined)
+        listOf(values as Texts).some((each) => matches(each, region)) === operator.includes('Not')
       )
         return false;
     }

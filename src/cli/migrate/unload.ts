@@ -19,14 +19,14 @@ import type { TableName } from '../demo/write.ts';
 import { CommandError, EXIT } from '../exit.ts';
 import { BucketFiles, splitLocation } from '../transfer/bucket-files.ts';
 import { readJson, type UnloadManifest } from '../transfer/unloaded-directory.ts';
-import type { Run } from './periods.ts';
+import type { Stretch } from './periods.ts';
 import { retrying } from './sides.ts';
 import type { StagedFiles } from './staged-files.ts';
 import type { TablePair } from './table-pair.ts';
 
 /** AWS allows 100. */
 const PARTITIONS_MAX = 90;
-/** A partition has about the rows of one object of the target. */
+/** A partition has about as many rows as the target stores in one file. */
 const PARTITION_ROWS = 1_000_000;
 const PREFIX_LENGTH = 8;
 
@@ -43,11 +43,11 @@ export class Unloader {
     this.#root = `${staging.replace(/\/+$/, '')}/tessera-migration`;
   }
 
-  /** `rows` is what follows FROM, and selects rows of the run. */
-  async stage(table: TablePair, rows: string, run: Run): Promise<StagedFiles> {
+  /** `rows` is a result of TablePair.rowsSql() for the stretch. */
+  async stage(table: TablePair, rows: string, stretch: Stretch): Promise<StagedFiles> {
     const { location, manifest } = await retrying(async () => {
       const location = `${this.#prefixOf(table.name)}/${randomId(PREFIX_LENGTH)}`;
-      return { location, manifest: await this.#unload(table, rows, run, location) };
+      return { location, manifest: await this.#unload(table, rows, stretch, location) };
     });
     const inputs = new BucketFiles(this.#buckets);
     await inputs.list(`${location}/`);
@@ -69,10 +69,15 @@ export class Unloader {
   }
 
   /** Resolves with the location of the manifest. */
-  async #unload(table: TablePair, rows: string, run: Run, location: string): Promise<string> {
-    const parts = Math.min(PARTITIONS_MAX, Math.ceil(run.rows / PARTITION_ROWS));
-    const length = (run.until - run.from) / BigInt(parts) + 1n;
-    const part = parts > 1 ? `, (to_nanoseconds(time) - ${run.from}) / ${length} AS part` : '';
+  async #unload(
+    table: TablePair,
+    rows: string,
+    stretch: Stretch,
+    location: string,
+  ): Promise<string> {
+    const parts = Math.min(PARTITIONS_MAX, Math.ceil(stretch.rows / PARTITION_ROWS));
+    const length = (stretch.until - stretch.from) / BigInt(parts) + 1n;
+    const part = parts > 1 ? `, (to_nanoseconds(time) - ${stretch.from}) / ${length} AS part` : '';
     const partitions = parts > 1 ? ", partitioned_by = ARRAY['part']" : '';
     const QueryString =
       `UNLOAD (SELECT ${table.stagedColumns}${part} FROM ${rows}) TO ${quotedText(location)} ` +

@@ -18,7 +18,7 @@ export interface UnloadedColumn {
   readonly Type?: { readonly ScalarType?: string };
 }
 
-/** Takes the columns of each statement. Returns undefined unless a script has run all of them. */
+/** Takes the columns of each statement. Returns undefined unless all have the layout of a script. */
 export function scriptedMapping(
   statements: readonly (readonly UnloadedColumn[])[],
 ): Mapping | undefined {
@@ -47,7 +47,7 @@ function tableColumns(unloaded: readonly UnloadedColumn[]): readonly TableColumn
     return true;
   };
   dropLast((name) => name === 'partition_date', 'varchar');
-  // The script that copies a table appends `nanoseconds`. The other one can append each timestamp.
+  // One script appends the time as `nanoseconds`, and the other each timestamp `x` as `x_ns`.
   const isTimeAsText = (name: string) =>
     name.endsWith('_ns') && typeOf(name.slice(0, -3)) === 'timestamp';
   if (!dropLast((name) => name === 'nanoseconds', 'bigint'))

@@ -29,7 +29,7 @@ export interface TableOutcome {
   readonly rounded?: number;
   /** Rows that a client has changed on the target, and that are meant to stay that way. */
   readonly kept?: number;
-  /** Any of the next three makes the command fail. These are changed rows without such a decision. */
+  /** Changed rows for which the user has not yet chosen a side. */
   readonly conflicts?: number;
   readonly missing: number;
   /** Rows in periods that differ, and that were not compared one by one. */

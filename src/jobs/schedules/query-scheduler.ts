@@ -109,13 +109,18 @@ export class QueryScheduler {
   }
 
   /** Starts a manual run. Throws ThrottlingException. */
-  execute(accountId: string, query: ScheduledQueryEntry, invocationMs: number): void {
+  execute(
+    accountId: string,
+    query: ScheduledQueryEntry,
+    invocationMs: number,
+    isHistory = false,
+  ): void {
     if (!this.#manualRuns.isOpenFor(accountId)) {
       const message = 'Too many runs of scheduled queries are waiting. Retry the request later.';
       throw new ServiceError('ThrottlingException', message);
     }
     this.#manualRuns.take(accountId);
-    const occasion = { trigger: 'MANUAL', invocationMs, accountId } as const;
+    const occasion = { trigger: 'MANUAL', invocationMs, accountId, isHistory } as const;
     void this.#run(query, occasion).finally(() => this.#manualRuns.giveBack(accountId));
   }
 

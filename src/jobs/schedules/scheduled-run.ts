@@ -44,6 +44,8 @@ export interface RunContext {
   readonly accountId: string;
   readonly trigger: 'AUTO' | 'MANUAL';
   readonly invocationMs: number;
+  /** Whether the target takes old results even if its magnetic store writes are off. */
+  readonly isHistory?: boolean;
   readonly signal: AbortSignal;
 }
 
@@ -138,7 +140,7 @@ class RunWork {
     const writer = new BatchWriter({
       ...this.#target(),
       version: BigInt(this.#triggerMs),
-      settings: { rules: 'timestream', ...to.settings },
+      settings: { rules: 'timestream', isLoad: this.#context.isHistory ?? false, ...to.settings },
       write: (batch) => this.#write(batch, to),
     });
     await this.#copyRows(writer, appends).finally(() => writer.close());

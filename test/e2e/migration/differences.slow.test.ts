@@ -42,7 +42,11 @@ afterAll(async () => {
 const sql = ({ query }: Tessera, text: string) => rowsOf(query, text);
 const oneOf = <Item>(items: readonly Item[]): Item => items[random.integer(items.length)]!;
 
-async function migrate(table: string, options: Partial<CopyOptions> = {}) {
+async function migrate(
+  table: string,
+  options: Partial<CopyOptions> = {},
+  prepare = (_: Side) => {},
+) {
   const sideOf = ({ url, accessKeyId, secretAccessKey }: Tessera) => {
     const address = {
       ...findServer({ endpoint: url }, 'QUERY'),
@@ -51,8 +55,11 @@ async function migrate(table: string, options: Partial<CopyOptions> = {}) {
     return new Side(address, address);
   };
   const sides = { source: sideOf(source), target: sideOf(target) };
+  prepare(sides.source);
   const load = `${LOAD_PREFIX}${testSeed}_${++runs}`;
-  const [evidence] = await copyTable({ database: 'lab', table }, sides, {
+  const {
+    evidence: [evidence],
+  } = await copyTable({ database: 'lab', table }, sides, {
     span: ALL_TIME,
     load,
     fingerprint: new Fingerprint(load),
@@ -265,20 +272,25 @@ test('a copy follows corrections, and what a client has written is replaced only
   }
   await write(target, 'fixed', 'a', 6, 6);
   await sql(target, "UPDATE lab.fixed SET measure_value::double = 9 WHERE host = 'b'");
+  await sql(target, "DELETE FROM lab.fixed WHERE host = 'c'");
+  await sql(
+    target,
+    `INSERT INTO lab.fixed (host, measure_name, time, "measure_value::double") VALUES ('c', 'v', from_milliseconds(${nowMs}), 8)`,
+  );
   const file = join(workDir, 'lab.fixed', 'rejected.csv');
   const flags = flagsFor('fixed');
   expect(await runCommand(flags)).toMatchObject({
     code: 1,
-    stderr: expect.stringMatching(/differs; 2 changed here.*--conflicts keep/s),
+    stderr: expect.stringMatching(/differs; 3 changed here.*--conflicts keep/s),
   });
   expect(readFileSync(file, 'utf8')).toMatch(/""host"":""a"".*""5.0""/);
   expect(await runCommand([...flags, '--conflicts', 'keep'])).toMatchObject({
     code: 0,
-    stderr: expect.stringContaining('2 changed here and kept'),
+    stderr: expect.stringContaining('3 changed here and kept'),
   });
-  expect(await values()).toEqual(['6.0', '9.0', '1.0']);
+  expect(await values()).toEqual(['6.0', '9.0', '8.0']);
   expect(await migrate('fixed', { conflicts: 'replace' })).toEqual({
-    corrected: 2,
+    corrected: 3,
     isByRows: true,
   });
   expect(await values()).toEqual(['5.0', '1.0', '1.0']);
@@ -374,4 +386,25 @@ test('a table of metrics keeps the samples that are not finite', async () => {
   );
   expect(here).toEqual(there);
   expect(JSON.stringify(here)).toContain('NaN');
+});
+
+test('a row is not copied without a dimension that the source has got meanwhile', async () => {
+  await sql(source, "CREATE TABLE lab.growing AS SELECT now() AS time, 'a' AS host, 1 AS v");
+  let isAdded = false;
+  const addAfterCounting = (side: Side) => {
+    const rows = side.rows.bind(side);
+    side.rows = async (text) => {
+      if (text.includes('count(*)') && !isAdded) {
+        isAdded = true;
+        await sql(source, 'ALTER TABLE lab.growing ADD COLUMN rack varchar');
+        await sql(
+          source,
+          "INSERT INTO lab.growing (time, host, rack, v) VALUES (now(), 'b', 'r', 2)",
+        );
+      }
+      return await rows(text);
+    };
+  };
+  expect(await migrate('growing', {}, addAfterCounting)).toEqual({ copied: 2 });
+  await expectEqualRows('growing');
 });

@@ -95,7 +95,15 @@ async function createTables(): Promise<void> {
   for (const DatabaseName of ['plant', 'billing', 'attic'])
     await aws.write.send(new writes.CreateDatabaseCommand({ DatabaseName, Tags }));
   await aws.write.send(
-    new writes.CreateTableCommand({ DatabaseName: 'plant', TableName: 'hourly' }),
+    new writes.CreateTableCommand({
+      DatabaseName: 'plant',
+      TableName: 'hourly',
+      // The cut-over has to write results that are older than this.
+      RetentionProperties: {
+        MemoryStoreRetentionPeriodInHours: 1,
+        MagneticStoreRetentionPeriodInDays: 400,
+      },
+    }),
   );
   await aws.write.send(
     new writes.CreateTableCommand({ DatabaseName: 'billing', TableName: 'prices' }),
@@ -291,6 +299,10 @@ test("the guide's steps move rows, settings, users and scheduled queries", {
   expect(staged.filter((entry) => entry.isFile()).map(({ name }) => name)).toEqual([]);
   expect(await stateOfQuery()).toBe('DISABLED');
   const gateway = await checkUsers();
+  const PolicyDocument = JSON.stringify(policyOf({ Effect: 'Deny', Action: '*', Resource: '*' }));
+  const tightened = { UserName: 'grafana', PolicyName: 'no-billing' };
+  const ownIam = new iam.IAMClient(settingsOf(own));
+  await ownIam.send(new iam.PutUserPolicyCommand({ ...tightened, PolicyDocument }));
 
   // The gateway of the east has switched, so the sums of AWS lack its rows.
   for (let hour = 0; hour < 3; hour++) {
@@ -299,8 +311,10 @@ test("the guide's steps move rows, settings, users and scheduled queries", {
     await writeAndCorrect();
   }
   expect(await followWithKills(repeat!, writeAndCorrect)).toMatch(
-    /^plant\.sensors .* complete; 3 only here$/m,
+    /^plant\.sensors .* complete; 3 only here$[\s\S]*other access here than in the source: grafana\./m,
   );
+  const kept = await ownIam.send(new iam.GetUserPolicyCommand(tightened));
+  expect(decodeURIComponent(kept.PolicyDocument!)).toBe(PolicyDocument);
   const early = await follow(cutOver!, { meanwhile: writeAndCorrect });
   expect([early.code, early.told]).toEqual([1, expect.stringContaining('still gets rows')]);
   expect(await stateOfQuery()).toBe('DISABLED');
@@ -311,12 +325,16 @@ test("the guide's steps move rows, settings, users and scheduled queries", {
   await advance(60);
   const sums = `SELECT bin(time, 1h), sum(load) FROM plant.sensors
     WHERE time >= from_milliseconds(${startMs + HOUR_MS - 20 * MINUTE_MS}) GROUP BY 1 ORDER BY 1`;
-  const stored = await rowsOf(
-    own.query,
-    'SELECT time, measure_value::double FROM plant.hourly ORDER BY 1',
-  );
+  const results = 'SELECT time, measure_value::double FROM plant.hourly ORDER BY 1';
+  const stored = await rowsOf(own.query, results);
   expect(stored.slice(1)).toEqual(await rowsOf(own.query, sums));
   expect(stored).toHaveLength(4);
+  // A forgotten writer still uses AWS. The sum of its hour is computed again.
+  await write(aws, 'west', nowMs - 2 * HOUR_MS, 50_000);
+  expect((await follow(verify!)).told).toMatch(
+    /Copied \d+ rows?\..*runs of scheduled queries are repeated/s,
+  );
+  expect((await rowsOf(own.query, results)).slice(1)).toEqual(await rowsOf(own.query, sums));
 
   expect(await followWithKills(verify!)).toMatch(
     /^plant\.hourly .* complete; 3 changed here and kept\n(?:.*\n)*Copied 0 rows\.$/m,
@@ -390,4 +408,12 @@ test('a server is not compared with itself', async () => {
     own.url,
   ]);
   expect(named).toMatchObject({ code: 2, stderr: expect.stringContaining('both sides are') });
+  const viaProxy = await runCommand(
+    ['import', 'timestream', '--source', standIn.url, '--endpoint', aws.url],
+    {
+      AWS_ACCESS_KEY_ID: AWS_KEY.accessKeyId,
+      AWS_SECRET_ACCESS_KEY: AWS_KEY.secretAccessKey,
+    },
+  );
+  expect(viaProxy).toMatchObject({ code: 2, stderr: expect.stringContaining('the same server') });
 });

@@ -57,7 +57,7 @@ export async function withoutStored(
   return { parts: left, rounded };
 }
 
-/** Returns the stored values by series and time. It has none if the target does not tell them. */
+/** Returns the stored values by series and time. The result is empty if the request fails. */
 async function readStored(target: Peer, parts: readonly ReturnType<typeof decoded>[]) {
   const stored = new Map<string, Map<number | undefined, number>>();
   let [fromMs, untilMs] = [Infinity, -Infinity];
