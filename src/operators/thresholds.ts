@@ -166,6 +166,8 @@ export const COSTS = {
   /** A test for equality, which rarely reads more than the start of a string. */
   equalityBytes: 64,
 
+  /** What DuckDB holds for each file of a statement, until the statement ends. */
+  sqlFileBytes: 8 * 1024,
   /** The encoded size of one column of a group. */
   encodedCellBytes: 10,
   /** A value in the column cache. */

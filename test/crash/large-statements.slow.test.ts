@@ -36,6 +36,18 @@ test('a DELETE ends while compaction replaces the objects', async () => {
   await checkTable(server, statement('DELETE').after);
 });
 
+test('SQL gets objects one by one if it has too little memory for all their files', async () => {
+  const many = await buildManyObjects(1050);
+  const server = await startOn(many, {
+    args: ['--query-memory-limit', '64M', '--query-workers', '4'],
+  });
+  onTestFinished(server.dispose);
+  const sql =
+    'SELECT max(length(device || CAST(time AS varchar)) - v), count(*) FROM plant.readings';
+  expect(`${await rowsOf(server.query, `EXPLAIN ${sql}`)}`).toContain('fetched in turn');
+  expect(await rowsOf(server.query, sql)).toEqual([['30', `${many.rows}`]]);
+});
+
 test.each([
   ['DELETE', 'change: staged', 'not applied'],
   ['UPDATE', 'change: put', 'not applied'],

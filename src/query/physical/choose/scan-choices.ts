@@ -14,6 +14,7 @@ import type { SqlTemplate } from '../../../base/text/sql-template.ts';
 import {
   type Aggregate,
   type BySeries,
+  COSTS,
   type Exchange,
   extentsOf,
   isTopByTime,
@@ -42,6 +43,9 @@ import { ScanCaches } from './scan-caches.ts';
 import type { Needs, OpenScan, Resources, Statistics } from './statistics.ts';
 import { tableRelation } from './table-relation.ts';
 import type { TableScan } from './table-scan.ts';
+
+/** DuckDB may read this many files itself, however little memory it has. */
+const SQL_FILES_MIN = 1000;
 
 /** A scan, with the figures of its choice that the operators do not show. */
 export interface ChosenScan extends OpenScan {
@@ -348,12 +352,14 @@ export class ScanChoices {
 
   /**
    * DuckDB reads files itself only if it needs them all or has them, and they can be pinned
-   * together.
+   * together. It also needs memory for each file, which it cannot spill.
    */
   #streams(objects: readonly TileObject[], isLimited: boolean): boolean {
-    const { magnetic } = this.#deps;
+    const { magnetic, subplan, engineBytesMax = Infinity } = this.#deps;
     if (objects.length === 0) return false;
-    if (this.#deps.subplan) return true;
+    const files = sumOf(objects, ({ base }) => (base === undefined ? 1 : 2));
+    const filesMax = Math.max(SQL_FILES_MIN, engineBytesMax / 2 / COSTS.sqlFileBytes);
+    if (subplan || files > filesMax) return true;
     if (isLimited && objects.some((object) => magnetic.isRemote(object))) return true;
     return !magnetic.fits([...this.needs.pinned.map(({ object }) => object), ...objects]);
   }
