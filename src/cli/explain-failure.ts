@@ -1,6 +1,6 @@
 /** Explains why a request failed, in a sentence for the terminal that names the address. */
 import { OWN_COMMAND } from '../host/process/own-command.ts';
-import type { ServerAddress } from './client.ts';
+import { REAL_SERVICE, type ServerAddress } from './client.ts';
 import { CommandError, EXIT } from './exit.ts';
 
 /** System error codes that mean that the server is unreachable. */
@@ -89,7 +89,8 @@ export function explainFailure(error: unknown, server: ServerAddress): CommandEr
   return new CommandError(EXIT.failed, `${name}: ${message}${who}`);
 }
 
-function whatToDo({ urlSource, dataDir }: ServerAddress): string {
+function whatToDo({ url, urlSource, dataDir }: ServerAddress): string {
+  if (url === REAL_SERVICE) return 'Check the network and AWS_REGION.';
   if (urlSource === undefined) {
     return `No server is ready on ${dataDir} either: start one with \`${OWN_COMMAND} serve\`, or specify its data directory with --data.`;
   }

@@ -19,7 +19,10 @@ export function twoServers(
   flags: EndpointFlags & { readonly source: string },
   api: 'QUERY' | 'WRITE',
 ): { readonly source: ServerAddress; readonly target: ServerAddress } {
-  const source = findServer({ ...flags, endpoint: flags.source }, api);
+  const source = {
+    ...findServer({ ...flags, endpoint: flags.source }, api),
+    urlSource: '--source',
+  };
   const target = { ...findServer(flags, api), isTarget: true, key: keyOfTarget() } as const;
   const variable = source.url === REAL_SERVICE && variableNaming(target);
   if (variable) {

@@ -26,8 +26,8 @@ const NOT_RUN: Readonly<Record<string, string>> = {
   'npx tessera serve --s3-endpoint https': 'needs an account of AWS; test/cluster has a store',
   'FILES=':
     'is for machines of these addresses; test/operations/move-account.test.ts has them on one',
-  'AWS_PROFILE=work':
-    'needs an account; test/e2e/commands/timestream.slow.test.ts has a second server for it',
+  'export AWS_PROFILE=work': 'needs an account; test/e2e/migration has a stand-in for it',
+  'npx tessera import timestream': 'needs an account; test/e2e/migration has a stand-in for it',
   'npx tessera backup restore s3': 'needs a cluster; test/cluster/backup.test.ts has one',
   'npx tessera backup create s3': 'needs a cluster; test/cluster/backup.test.ts has one',
   'export OTEL_': 'configures an exporter; test/clients/otlp-exporters.test.ts runs two with it',
@@ -44,6 +44,8 @@ const NOT_RUN: Readonly<Record<string, string>> = {
 const SERVER = /^(npm start|npx tessera serve)\b/;
 /** An IP address other than loopback, or a URL of a host by name. */
 const OTHER_MACHINE = /\b(?!127\.|0\.0\.0\.0)(\d+\.){3}\d+\b|\bhttps?:\/\/(?!localhost\b)[a-z]/;
+/** These commands talk to AWS unless they are given another source. */
+const DEFAULTS_TO_AWS = /tessera (import timestream|compare)\b(?![^]*--source)/;
 const ALL = 'all documents';
 const DEMO = /^npx tessera demo( --data \S+)?$/m;
 
@@ -76,6 +78,7 @@ describe.each(documents.filter(({ blocks }) => blocks.length > 0))('$path', ({ p
     const title = `line ${block.line}: ${block.script.split('\n')[0]}`;
     test(title, reason === undefined ? {} : needsDeployment(reason), async () => {
       expect(block.script, 'a command for another machine is never run').not.toMatch(OTHER_MACHINE);
+      expect(block.script, 'a command for AWS is never run').not.toMatch(DEFAULTS_TO_AWS);
       if (SERVER.test(block.script)) return await startServer(path, block.script);
       if (served !== path && served !== ALL) await startServer(ALL, 'npm start');
       runBlock(block.script, path);

@@ -1,6 +1,6 @@
 /**
  * Makes the target have every row of one table, and collects the evidence for that. It keeps no
- * state between runs, but compares both sides anew:
+ * state between runs, but compares both sides again:
  *
  *     count the rows of each period, and take the fingerprints of those that both sides have
  *       ├─ the fingerprints agree     the period is proven
@@ -51,7 +51,7 @@ export interface CopyOptions {
 const LACKING_SHARE = 1 / 10;
 /** One statement runs while the files of the one before are loaded. */
 const UNLOADS_AT_ONCE = 2;
-/** The comparison begins anew whenever the source's table gets a column. */
+/** The comparison begins again whenever the source's table gets a column. */
 const ATTEMPTS_MAX = 100;
 
 export async function copyRows(table: TablePair, options: CopyOptions): Promise<TableEvidence> {

@@ -53,7 +53,7 @@ export async function copyUsers({ source, target }: Sides, options: UserOptions)
     notes,
     'These users were copied earlier, and now have other access here than in the source',
     [...outdated],
-    `Check them with ${OWN_COMMAND} user list. One that you delete is copied anew.`,
+    `Check them with ${OWN_COMMAND} user list. One that you delete is copied again.`,
   );
   noteList(
     notes,

@@ -7,9 +7,9 @@
  *     rows   the sum of the rows' squares, each reduced to 31 bits
  *
  * Without the square, two rows could swap a value unnoticed. The prime and the factors are drawn
- * anew for each run, so no particular change is always missed. Any one is missed with a probability
- * of less than one in a million. A NULL adds nothing, so a column that one side lacks counts as
- * empty.
+ * again for each run, so no particular change is always missed. Any one is missed with a
+ * probability of less than one in a million. A NULL adds nothing, so a column that one side lacks
+ * counts as empty.
  *
  * All arithmetic is exact. Numbers are never converted to text, which the sides format differently.
  */

@@ -77,7 +77,7 @@ export class Periods {
     return periods;
   }
 
-  /** Reads the selected periods anew on both sides, with their fingerprints. */
+  /** Reads the selected periods again on both sides, with their fingerprints. */
   fingerprinted(periods: readonly Period[], isSelected: (period: Period) => boolean) {
     return this.#replaced(periods, isSelected, (stretch) =>
       this.#read(stretch, stretch.periods[0]!.level, true),

@@ -5,7 +5,7 @@
  *     there is none                             the row is copied
  *     it is equal                               nothing
  *     it differs, and is an untouched copy      the source has corrected it, so it is replaced
- *     it differs, and was written otherwise    a conflict, which the user has to decide
+ *     it differs, and is no such copy           a conflict, which the user has to decide
  *
  * A copy has version 1, and each replacement the next one. Its version thus never exceeds that in
  * the source, so an application can go on correcting the row after it has switched.

@@ -39,7 +39,7 @@ interface Statement {
 
 /** No copy may manage users. AWS decides that in another region, and for another set of users. */
 const DATA_ACTIONS = ['timestream:*', 's3:*'];
-/** Actions that AWS lacks. Each is withheld from whoever may not do one of the similar ones. */
+/** Actions that AWS lacks. Each is withheld from a user who may not do one of the similar ones. */
 const IMPLIED = [
   ['DeleteRecords', ['DeleteTable', 'WriteRecords']],
   ['UpdateRecords', ['WriteRecords']],

@@ -294,7 +294,7 @@ test('an import of metrics leaves markers and conflicts to remote write', async 
   const before = await written();
   const { code, stderr } = await importLines('all.jsonl', [changed, stale, ...others]);
   expect(code).toBe(1);
-  expect(stderr).toMatch(/Imported 119,999 samples.*\n1 were rejected/);
+  expect(stderr).toMatch(/Imported 117,000 samples.*\n2,999 were stored already.\n1 were rejected/);
   expect((await written()) - before).toBeGreaterThan(ROWS * 0.9);
   const totals =
     'SELECT count(*), min(measure_value::double), count(DISTINCT unit) FROM old.metrics';

@@ -417,3 +417,10 @@ test('a server is not compared with itself', async () => {
   );
   expect(viaProxy).toMatchObject({ code: 2, stderr: expect.stringContaining('the same server') });
 });
+
+test('a source that does not respond is named by its own flag', async () => {
+  const sides = ['--source', 'http://127.0.0.1:1', '--data', own.dataDir];
+  const { code, stderr } = await runCommand(['import', 'timestream', ...sides, '--dry-run']);
+  expect(stderr).toContain('no server answers at http://127.0.0.1:1 (from --source)');
+  expect(code).toBe(3);
+});
