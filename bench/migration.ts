@@ -10,6 +10,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { runCommand } from '../test/support/servers/tessera.ts';
+import { recordFigures } from './lib/figures.ts';
 import { listFlag } from './lib/flags.ts';
 import { Harness } from './lib/harness.ts';
 import { childrenCpuSeconds, describeMachine } from './lib/machine.ts';
@@ -28,14 +29,14 @@ for (const rows of (listFlag('rows') ?? [10_000_000, 100_000_000]).map(Number)) 
     try {
       await importFiles(source, 'readings', join(directory, 'parquet'));
       await settle(source);
-      await compare(source, target, directory);
+      await compare(source, target, directory, rows);
     } finally {
       await Promise.all([source.stop('SIGKILL'), target.stop('SIGKILL')]);
     }
   });
 }
 
-async function compare(source: BenchServer, target: BenchServer, directory: string) {
+async function compare(source: BenchServer, target: BenchServer, directory: string, rows: number) {
   const bucket = join(directory, 'source', 'buckets', 'staging');
   mkdirSync(bucket, { recursive: true });
   const measure = async (name: string, work: () => Promise<unknown>, yardstick?: number) => {
@@ -75,6 +76,13 @@ async function compare(source: BenchServer, target: BenchServer, directory: stri
     (await measure('UNLOAD', () => rowsOf(source, unload))) +
     (await measure('import', () => importFiles(target, 'by_hand', join(bucket, 'hand'))));
   rmSync(join(bucket, 'hand'), { recursive: true });
-  await measure('migration', () => migrate(/ equal\nCopied [1-9]/), byHand);
-  await measure('second run', () => migrate(/ equal\nCopied 0 rows/), byHand);
+  const first = await measure('migration', () => migrate(/ equal\nCopied [1-9]/), byHand);
+  const second = await measure('second run', () => migrate(/ equal\nCopied 0 rows/), byHand);
+  const cells = {
+    'by hand': byHand,
+    migration: first,
+    ratio: first / byHand,
+    'second run': second,
+  };
+  recordFigures({ table: 'migration', row: `${rows / 1e6} million rows`, cells });
 }

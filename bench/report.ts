@@ -36,6 +36,7 @@ const RUNS = [
   'ingest --workloads otlp --series 100000 --rows 8000000',
   'loads --devices 2000 --live',
   'loads --devices 200000',
+  'migration',
   `${QUESTIONS} --seed 403`,
   `${QUESTIONS} --seed 404`,
   'fleet --series 200000 --readings 64',
