@@ -45,7 +45,7 @@ const SERVER = /^(npm start|npx tessera serve)\b/;
 /** An IP address other than loopback, or a URL of a host by name. */
 const OTHER_MACHINE = /\b(?!127\.|0\.0\.0\.0)(\d+\.){3}\d+\b|\bhttps?:\/\/(?!localhost\b)[a-z]/;
 /** These commands talk to AWS unless they are given another source. */
-const DEFAULTS_TO_AWS = /tessera (import timestream|compare)\b(?![^]*--source)/;
+const DEFAULTS_TO_AWS = /tessera (import timestream|compare)\b(?!.*--source)/s;
 const ALL = 'all documents';
 const DEMO = /^npx tessera demo( --data \S+)?$/m;
 
