@@ -14,7 +14,7 @@ import {
 import { CommandError, EXIT } from './exit.ts';
 import type { EndpointFlags } from './flags.ts';
 
-/** Throws a usage error if both are the same server, which would always be equal to itself. */
+/** Throws a usage error if both are the same server, because a comparison would prove nothing. */
 export function twoServers(
   flags: EndpointFlags & { readonly source: string },
   api: 'QUERY' | 'WRITE',
@@ -29,7 +29,7 @@ export function twoServers(
     const cause = `${variable} sends the requests for AWS to the server that is to get the rows`;
     throw new CommandError(EXIT.usage, `${cause}; use a shell without \`tessera env\``);
   }
-  // With two keys, they may be two accounts of one server.
+  // The same address is allowed if the target has its own key, which may be of another account.
   if (addressOf(source.url) === addressOf(target.url) && target.key === undefined) {
     const advice = 'name the other one with --source or --endpoint';
     throw new CommandError(EXIT.usage, `both sides are ${source.url}; ${advice}`);

@@ -9,7 +9,7 @@ import type { Policy, Statement } from './policy.ts';
 /** The keys whose values contain the account of the caller. */
 const ACCOUNT_KEYS = ['aws:PrincipalAccount', 'aws:PrincipalArn'].map(factOf) as readonly FactKey[];
 
-/** Returns a sentence about the first such statement, or undefined if the policy has none. */
+/** Describes the first statement that restricts only another account, if there is one. */
 export function foreignRestriction({ statements }: Policy, accountId: string): string | undefined {
   for (const [at, statement] of statements.entries()) {
     const other = foreignAccountOf(statement, accountId);

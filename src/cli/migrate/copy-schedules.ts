@@ -45,14 +45,18 @@ export function writesTo(
   return own?.DatabaseName === database && own.TableName === table;
 }
 
-/** Whether queries write to the table without reading it, which suggests that nobody else does. */
+/**
+ * Whether the table appears to hold only results of scheduled queries: some write to it, and none
+ * of those reads it.
+ */
 export function holdsResults(name: TableName, queries: readonly ScheduledQueryDescription[]) {
   const writers = queries.filter((query) => writesTo(query, name));
   return writers.length > 0 && !writers.some((query) => mayRead(query, name));
 }
 
 /**
- * Returns the tables of applications that a query reads, also through the results of other queries.
+ * Returns the tables that applications write to and that a query depends on, either directly or
+ * through the results of other scheduled queries.
  */
 export function inputTables(
   query: ScheduledQueryDescription,
@@ -143,7 +147,7 @@ function definitionOf({
   return { QueryString, ScheduleConfiguration, TargetConfiguration };
 }
 
-/** Whether the text of the query has the table's name after that of its database. */
+/** Whether the text of the query contains `database.table`. */
 function mayRead({ QueryString = '' }: ScheduledQueryDescription, { database, table }: TableName) {
   const words = QueryString.replace(/"/g, '')
     .replace(/\s*\.\s*/g, '.')

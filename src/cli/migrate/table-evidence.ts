@@ -1,6 +1,6 @@
 /**
- * What one run has found out about a table, period by period. Rows of the source that the target
- * does not have in the end are saved in a file, so that they outlive the source.
+ * Collects the results of comparing a table, period by period, for the report of a migration. Rows
+ * that remain missing or in conflict are saved in a file, so deleting the source loses none.
  */
 import { mkdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -21,7 +21,7 @@ interface PeriodEvidence {
   readonly sourceRows: number;
   readonly targetRows: number;
   readonly comparedBy: 'count' | 'fingerprint' | 'rows';
-  /** Whether the target has all of the source's rows that do not expire. */
+  /** Whether the target has all of the source's rows, except those that are about to expire. */
   readonly isComplete: boolean;
   readonly fingerprint?: string;
 }
@@ -80,7 +80,7 @@ export class TableEvidence {
     return { divergedMs: this.#divergedMs, writtenMs: this.#writtenMs, retentionMs };
   }
 
-  /** Adds rows that have been copied without a comparison. None is earlier than the span. */
+  /** Adds rows that were copied without a comparison, taking `from` as their earliest time. */
   addCopied(rows: number, { from }: Span): void {
     this.copied += rows;
     if (rows > 0 && this.#table.kind.hasTime) this.#writtenMs = earlier(this.#writtenMs, from);
@@ -109,7 +109,7 @@ export class TableEvidence {
     this.copied += period.source.rows - period.copied.rows;
   }
 
-  /** Adds a period that differs, and that has not been looked into. */
+  /** Adds a period whose fingerprints differ, and whose rows have not been compared. */
   addUnproven(period: Period): void {
     this.#add(period, { ...rowsOf(period), comparedBy: 'fingerprint', isComplete: false });
     this.unverified += period.source.rows;

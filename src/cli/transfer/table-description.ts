@@ -11,7 +11,7 @@ import { findTable, qualified, rowsOf, tableHistory } from './target-table.ts';
 export interface DescribedServer {
   readonly query: TimestreamQueryClient;
   readonly write: TimestreamWriteClient;
-  /** Amazon Timestream is not asked for what only Tessera has. */
+  /** If true, the requests that only Tessera understands are not sent. */
   readonly isAmazon: boolean;
 }
 
@@ -25,7 +25,7 @@ export async function readSettings(
     ? undefined
     : await rowsOf(query, `SHOW CREATE TABLE ${qualified(name)}`);
   const statement = created?.[0]?.[0] ?? '';
-  // Another server that is not Tessera may refuse the question.
+  // A compatible server other than Tessera may refuse the request for a table's metrics.
   const unlessRefused = (error: Error) => {
     if (error.name !== 'ValidationException') throw error;
     return undefined;
@@ -40,7 +40,7 @@ export async function readSettings(
 }
 
 /**
- * Returns the mapping for files that hold a table's own rows. A lookup table has no `timeColumn`.
+ * Returns the mapping for files that were exported from a table. A lookup table has no `timeColumn`.
  * `nameInFile` is needed if the files name the columns differently.
  */
 export function exactMapping(
