@@ -118,7 +118,9 @@ class Migration {
       inputTables(query, selection.tables, queries).map(
         (name) => tables.get(name)!.evidence[0]!.times,
       );
-    await repeatRuns(target, pairs, { startedMs, isCutOver, inputsOf, remarks });
+    const appends = (query: ScheduledQueryDescription) =>
+      [...tables].some(([name, table]) => writesTo(query, name) && table.evidence[0]!.isAppendOnly);
+    await repeatRuns(target, pairs, { startedMs, isCutOver, inputsOf, appends, remarks });
     if (
       !isCutOver &&
       pairs.some((pair) => pair.source.State === 'ENABLED' && pair.target.State === 'DISABLED')

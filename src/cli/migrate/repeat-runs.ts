@@ -24,6 +24,8 @@ interface Repetition {
 
 export interface RepeatOptions extends Moment {
   readonly inputsOf: (query: ScheduledQueryDescription) => readonly InputTimes[];
+  /** Whether the query writes to an append-only table, where a repeated run would add duplicates. */
+  readonly appends: (query: ScheduledQueryDescription) => boolean;
   readonly remarks: Remarks;
 }
 
@@ -34,13 +36,19 @@ export async function repeatRuns(
   pairs: readonly QueryPair[],
   options: RepeatOptions,
 ): Promise<void> {
-  const { isCutOver, inputsOf, remarks } = options;
+  const { isCutOver, inputsOf, appends, remarks } = options;
   const repetitions: Repetition[] = [];
   for (const pair of pairs) {
     const { Name, State } = pair.source;
     if (State === 'DISABLED' && pair.target.State === 'DISABLED') {
       if (isCutOver)
         remarks.notes.push(`Scheduled query ${Name} stays disabled, as in the source.`);
+      continue;
+    }
+    if (appends(pair.source)) {
+      const text = `Runs of ${Name} are not repeated, because its table is append-only.`;
+      if (pair.target.State === 'ENABLED') remarks.notes.push(text);
+      else if (isCutOver) remarks.problems.push(`${text} Enable it with UpdateScheduledQuery.`);
       continue;
     }
     const { afterMs, isCutShort } = repeatedRange(pair, inputsOf(pair.source), options);

@@ -75,6 +75,10 @@ export class TableEvidence {
     return { table: `${database}.${table}`, ...counts, file, periods };
   }
 
+  get isAppendOnly(): boolean {
+    return this.#table.kind.keepsEqualRows;
+  }
+
   get times(): InputTimes {
     const { retentionMs } = this.#table;
     return { divergedMs: this.#divergedMs, writtenMs: this.#writtenMs, retentionMs };

@@ -5,6 +5,7 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { CreateScheduledQueryCommand } from '@aws-sdk/client-timestream-query';
 import { type _Record, WriteRecordsCommand } from '@aws-sdk/client-timestream-write';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { findServer } from '../../../src/cli/client.ts';
@@ -407,4 +408,30 @@ test('a row is not copied without a dimension that the source has got meanwhile'
   };
   expect(await migrate('growing', {}, addAfterCounting)).toEqual({ copied: 2 });
   await expectEqualRows('growing');
+});
+
+test('a cut-over does not repeat a query whose results are appended', async () => {
+  await sql(source, 'CREATE TABLE lab.ticks (time timestamp, n varchar) WITH (append_only = true)');
+  await source.query.send(
+    new CreateScheduledQueryCommand({
+      Name: 'ticks',
+      QueryString: "SELECT 'a' AS n, @scheduled_runtime AS tick, 1e0 AS v",
+      ScheduleConfiguration: { ScheduleExpression: 'rate(1 hour)' },
+      TargetConfiguration: {
+        TimestreamConfiguration: {
+          DatabaseName: 'lab',
+          TableName: 'ticks',
+          TimeColumn: 'tick',
+          DimensionMappings: [{ Name: 'n', DimensionValueType: 'VARCHAR' }],
+          MixedMeasureMappings: [{ SourceColumn: 'v', MeasureValueType: 'DOUBLE' }],
+        },
+      },
+      NotificationConfiguration: { SnsConfiguration: { TopicArn: 'none' } },
+      ErrorReportConfiguration: { S3Configuration: { BucketName: 'reports' } },
+      ScheduledQueryExecutionRoleArn: 'none',
+    }),
+  );
+  const { code, stderr } = await runCommand([...flagsFor('ticks'), '--cut-over']);
+  expect(stderr).toContain('Runs of ticks are not repeated, because its table is append-only.');
+  expect(code).toBe(1);
 });
