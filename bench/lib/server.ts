@@ -12,7 +12,6 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { assertDefined } from '../../src/base/assert.ts';
 import { bannerKey } from '../../test/support/servers/banner-key.ts';
-import { withoutOverridden } from '../../test/support/servers/server-flags.ts';
 import { sendOne } from './load.ts';
 import { cpuSeconds } from './machine.ts';
 import { sign, type Target } from './signed-requests.ts';
@@ -56,12 +55,7 @@ export class BenchServer {
     const flags = (process.env['TESSERA_BENCH_NODE'] ?? '').split(' ').filter(Boolean);
     const child = spawn(
       process.execPath,
-      [
-        ...flags,
-        program,
-        'serve',
-        ...withoutOverridden(['--port', '0', '--data', dataDir, ...options]),
-      ],
+      [...flags, program, 'serve', ...['--port', '0', '--data', dataDir, ...options]],
       {
         stdio: ['ignore', 'pipe', 'pipe'],
         env: { ...process.env, TESSERA_LOG_LEVEL: 'info', TESSERA_LOG_FORMAT: 'json' },

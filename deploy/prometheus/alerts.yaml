@@ -169,6 +169,20 @@ groups:
         annotations:
           summary: "Zone {{ $labels.zone }} has no live members"
           runbook: docs/guides/runbooks.md#one-server-out
+      - alert: TesseraLinkBroken
+        expr: tessera_cluster_link_broken == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "The member {{ $labels.member }} cannot reach {{ $labels.instance }}"
+          runbook: docs/guides/runbooks.md#link-broken
+      - alert: TesseraCellsDisagree
+        expr: tessera_cell_account_disputed == 1 or tessera_cell_secret_refused == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The cell of {{ $labels.instance }} disagrees with another one, and refuses requests"
+          runbook: docs/guides/runbooks.md#cells-disagree
       - alert: TesseraNatsServerOut
         expr: max by (server) (tessera_cluster_nats_server_ready) == 0
         for: 2m

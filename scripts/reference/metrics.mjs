@@ -103,6 +103,7 @@ export const METRIC_MODULES = [
       m.diskMetrics(registry);
       m.memoryBudgetMetrics(registry, { limitBytes: 0, pressure: 'normal', usage: () => ({}) });
       m.clusterMetrics(registry, () => ({}));
+      m.cellMetrics(registry, {});
       m.compatibilityGauge(registry);
       m.tableMetrics(registry, {});
     },

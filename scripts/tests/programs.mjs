@@ -16,6 +16,7 @@ const DEBIAN_PACKAGES = {
   curl: '/usr/bin/curl',
   e2fsprogs: '/sbin/mkfs.ext4',
   fish: '/usr/bin/fish',
+  iproute2: '/bin/ip',
   openssl: '/usr/bin/openssl',
   prometheus: '/usr/bin/promtool',
   'prometheus-alertmanager': '/usr/bin/prometheus-alertmanager',

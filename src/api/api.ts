@@ -24,6 +24,7 @@ export { Gateway } from './timestream/gateway.ts';
 export {
   type MemberHandlers,
   memberRoutes,
+  type ServingPeer,
   type WorkerHandlers,
   workerRoutes,
 } from './timestream/member-routes.ts';

@@ -35,9 +35,12 @@ export {
   isArriving,
   isDormant,
   isFenced,
+  isHolding,
   isOpenPhase,
+  lastSwitchOf,
   type Phase,
   type Placement,
+  switchNeededToRemove,
 } from './accounts/placement.ts';
 export type { SavedView } from './accounts/saved-view.ts';
 export type {
@@ -144,6 +147,7 @@ export type {
   Tag,
   Tags,
 } from './tables/entries.ts';
+export { identityOf } from './tables/entries.ts';
 export { type BegunImport, decideImports } from './tables/imported-files.ts';
 export {
   type DescribedMetric,

@@ -65,6 +65,7 @@ function changeOf(
     case 'mutation-committed':
     case 'objects-added':
     case 'tile-divided':
+    case 'stripes-ended':
     case 'tiles-merged':
     case 'tiles-offloaded':
     case 'manifest-dropped':
@@ -208,6 +209,8 @@ function tilesChanged(
     }
     case 'tile-divided':
       return { ...NO_CHANGES, touched: [operation.tile, ...operation.above] };
+    case 'stripes-ended':
+      return { ...NO_CHANGES, touched: [...operation.tiles, operation.above] };
     case 'tiles-merged': {
       const { active } = tileBefore(operation.a);
       return { ...NO_CHANGES, touched: [operation.a, operation.b], frozen: present(active) };

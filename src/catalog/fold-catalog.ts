@@ -72,6 +72,7 @@ export function foldCatalog(state: CatalogState, operation: Operation): CatalogS
     case 'generation-frozen':
     case 'tile-cut':
     case 'tile-divided':
+    case 'stripes-ended':
     case 'tiles-merged':
     case 'tiles-offloaded':
     case 'manifest-inlined':

@@ -283,6 +283,14 @@ export interface TileCut extends TileCommit<'tile-cut'> {
   readonly above: readonly TileId[];
 }
 
+/** The stripes of a table end, and one empty tile follows them (tiles/stripes.ts). */
+export interface StripesEnded extends TileCommit<'stripes-ended'> {
+  readonly tiles: readonly TileId[];
+  /** Nanoseconds as a decimal string. */
+  readonly at: string;
+  readonly above: TileId;
+}
+
 /** How the objects of one tile change. */
 export interface TileDifference {
   readonly tile: TileId;
@@ -516,6 +524,7 @@ export type TileOperation =
   | MutationCommitted
   | ObjectsAdded
   | TileDivided
+  | StripesEnded
   | TilesMerged
   | TilesOffloaded
   | ManifestInlined

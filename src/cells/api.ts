@@ -6,19 +6,17 @@
 export {
   type CallCell,
   CELL_PATH,
-  CELL_TOKEN_HEADER,
   type CellApi,
   type CellLoad,
   CellRefusal,
   cellClient,
-  cellToken,
 } from './cell-api.ts';
 export { type Cell, CellDirectory, singleCell } from './cell-directory.ts';
+export { CellSecrets } from './cell-secrets.ts';
 export { type CellsJson, InvalidCells, parseCells } from './cells-file.ts';
 export { addressFor, type DiscoveryRequest } from './discovery.ts';
 export { AccountMove } from './move/account-move.ts';
 export { cellService } from './move/cell-service.ts';
 export { startMoveUpkeep } from './move/move-upkeep.ts';
-export { hasOpenWrites } from './move/open-writes.ts';
-export { strandedText, watchOtherCells } from './stranded-accounts.ts';
+export { hasOpenWrites, type WritesQuestion } from './move/open-writes.ts';
 export { UserKeys } from './user-keys.ts';

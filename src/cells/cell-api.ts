@@ -1,17 +1,14 @@
 /**
  * What cells offer to each other and to `tessera cells`, at POST /cell/STEP. A request is a line of
- * JSON, which bytes may follow. Only a holder of the whole credentials file can make one.
+ * JSON, which bytes may follow. It needs a secret from the credentials file (cell-secrets.ts).
  */
-import { createHmac } from 'node:crypto';
 import type { TableId, TileId } from '../base/brand.ts';
 import type { AccountDefinition, CompletedStatements, Phase, Placement } from '../catalog/api.ts';
-import type { AccessKey } from '../host/credentials.ts';
 import type { HttpPost } from '../host/network/http-post.ts';
 import type { FileHeaders } from '../substrate/buckets/api.ts';
 import type { DeletedRowsJson, NamedFile, TileObjectJson } from '../tiles/api.ts';
 
 export const CELL_PATH = '/cell/';
-export const CELL_TOKEN_HEADER = 'x-tessera-cell-token';
 
 export interface OfAccount {
   readonly accountId: string;
@@ -28,6 +25,8 @@ export interface PlaceRequest extends Attempt {
   readonly forMs?: number;
   /** Tables of the other cell, for which ids are to be reserved. */
   readonly tables?: readonly TableId[];
+  /** Present in the last steps of `cells revive`, which chooses between copies. */
+  readonly isRevival?: true;
 }
 
 /** The objects of the tile at a position in its table. */
@@ -47,6 +46,8 @@ export interface UserFile extends BucketKey {
   readonly bytes: number;
   readonly etag: string;
   readonly headers: FileHeaders;
+  /** Release 0.6.0 does not send it. */
+  readonly modifiedMs?: number;
 }
 
 export interface UserFiles {
@@ -60,6 +61,8 @@ export interface AccountImage {
   readonly tiles: readonly TileContents[];
   /** The tables from which rows have lately been deleted permanently. */
   readonly erased: readonly TableId[];
+  /** The account's key in the cell's catalog. Release 0.6.0 does not send it. */
+  readonly accountKey?: string;
 }
 
 export interface AccountStatus {
@@ -67,11 +70,24 @@ export interface AccountStatus {
   readonly placement?: Placement | undefined;
   /** The cell that has its tables, if this one is assigned the account and has nothing of it. */
   readonly strandedIn?: string | undefined;
+  /** The cell that knows of a later move of the account, if this one believes that it has it. */
+  readonly outdatedBy?: string | undefined;
   /** The store that has the buckets of users; absent if the data directory has them. */
   readonly store?: string | undefined;
 }
 
+/** What a cell has of an account, for the other cells to compare with what they have. */
+export interface AccountClaim extends OfAccount {
+  /** Whether it has tables of the account, other than a copy that a move has left or begun. */
+  readonly hasTables: boolean;
+  readonly placement?: Placement | undefined;
+  /** Whether it is erasing rows that were deleted after the account had arrived. */
+  readonly isErasing?: boolean;
+}
+
 export interface CellLoad {
+  /** The accounts that the cell answers with a 503, and why. Release 0.6.0 does not send them. */
+  readonly objections?: readonly (readonly [accountId: string, text: string])[];
   readonly members: number;
   /** The used share of the memory store of the member that has answered. */
   readonly memoryShare: number;
@@ -94,10 +110,13 @@ export interface FileChunk extends Attempt {
 export interface CellApi {
   /** Pairs of a user's access key id and the account. */
   keys(request: object): Promise<readonly (readonly [string, string])[]>;
-  /** The accounts that have tables in the cell, other than a copy that a move has left or begun. */
+  claims(request: object): Promise<readonly AccountClaim[]>;
+  /** The accounts whose claims have tables. It is all that release 0.6.0 asks for or answers. */
   accounts(request: object): Promise<readonly string[]>;
   load(request: object): Promise<CellLoad>;
   status(request: OfAccount): Promise<AccountStatus>;
+  /** Resolves with what a pause would have to wait for, if it is still there after `forMs`. */
+  obstacle(request: OfAccount & { readonly forMs: number }): Promise<string | null>;
   /** Resolves with the obstacle instead if the step has to wait. */
   place(request: PlaceRequest): Promise<Placement | string>;
   /** Starts to seal the generations that are older than `before`, by default all, and counts them. */
@@ -133,15 +152,16 @@ export type CallCell = <Step extends keyof CellApi>(
 /** A failure that another attempt would not cure. */
 export class CellRefusal extends Error {}
 
-export function cellToken(keys: readonly AccessKey[]): string {
-  const secrets = keys.map(({ secretAccessKey }) => secretAccessKey).sort();
-  return createHmac('sha256', secrets.join('\n')).update('cell').digest('hex');
-}
+/** The cell does not know the step, because of its release or its flags. */
+export class UnknownStep extends CellRefusal {}
+
+/** The cell has none of the sender's secrets. That passes once the credentials files agree again. */
+export class SecretRefused extends CellRefusal {}
 
 /** What a server's own 404 says. A proxy that cannot reach the cell for a moment says otherwise. */
 const NO_ROUTE = /UnknownOperationException|no such step/;
 
-/** `post` must add the token. */
+/** `post` must add the headers of CellSecrets. */
 export function cellClient(post: HttpPost, origin: string, newSignal: () => AbortSignal): CallCell {
   return async (step, ...[request, bytes = new Uint8Array(0)]) => {
     const sent = Buffer.concat([Buffer.from(`${JSON.stringify(request)}\n`), bytes]);
@@ -152,7 +172,8 @@ export function cellClient(post: HttpPost, origin: string, newSignal: () => Abor
     );
     if (status === 200) return step === 'read' ? body : JSON.parse(`${body}`);
     if (status === 404 && NO_ROUTE.test(`${body}`))
-      throw new CellRefusal(`${origin} runs without --cell, or a release before 0.6.0`);
-    throw new (status === 400 || status === 403 ? CellRefusal : Error)(`${origin}: ${body}`);
+      throw new UnknownStep(`${origin} runs without --cell, or a release that cannot do this`);
+    if (status === 403) throw new SecretRefused(`${origin}: ${body}`);
+    throw new (status === 400 ? CellRefusal : Error)(`${origin}: ${body}`);
   };
 }

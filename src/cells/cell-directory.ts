@@ -6,9 +6,17 @@
  * to cells and may change at run time. A move that this cell has recorded takes precedence.
  */
 import { assertDefined } from '../base/assert.ts';
-import { type Catalog, isOpenPhase, type Placement } from '../catalog/api.ts';
+import {
+  type Catalog,
+  isHolding,
+  isOpenPhase,
+  lastSwitchOf,
+  type Placement,
+} from '../catalog/api.ts';
+import type { AccountClaim } from './cell-api.ts';
 import { hasEntries } from './move/decide-placement.ts';
 import { OpenWrites } from './move/open-writes.ts';
+import { OtherCells, outdatedText, outdates, strandedText } from './other-cells.ts';
 
 export interface Cell {
   readonly name: string;
@@ -51,8 +59,7 @@ export class CellDirectory {
   /** Undefined if this process only directs clients to their cells. */
   readonly localCell: string | undefined;
   readonly openWrites = new OpenWrites();
-  /** The accounts that have tables in each other cell (stranded-accounts.ts). */
-  readonly accountsElsewhere = new Map<string, ReadonlySet<string>>();
+  readonly others = new OtherCells();
   #map: CellMap;
   #catalog: Catalog | undefined;
 
@@ -88,7 +95,7 @@ export class CellDirectory {
   cellOf(accountId: string): Cell {
     const { cells } = this.#map;
     const { phase, cell } = this.placementOf(accountId) ?? {};
-    const recorded = phase && (isOpenPhase(phase) || phase === 'fenced') ? this.localCell : cell;
+    const recorded = phase && isHolding(phase) ? this.localCell : cell;
     return assertDefined(
       cells.get(recorded ?? '') ?? cells.get(this.#assigned(accountId)),
       `the cell of account ${accountId}`,
@@ -103,20 +110,52 @@ export class CellDirectory {
 
   /** Whether it also begins new requests of the account, which it does not during a pause. */
   admits(accountId: string): boolean {
-    if (!this.isHere(accountId) || this.strandedIn(accountId) !== undefined) return false;
+    if (!this.isHere(accountId) || this.objectionTo(accountId) !== undefined) return false;
     return this.placementOf(accountId)?.phase !== 'paused';
+  }
+
+  /** Returns why the account is not served, although it seems to belong here (other-cells.ts). */
+  objectionTo(accountId: string): string | undefined {
+    const witness = this.outdatedBy(accountId);
+    if (witness !== undefined) return outdatedText(accountId, witness, this.localCell!);
+    const holder = this.strandedIn(accountId);
+    return holder && strandedText(accountId, holder, this.localCell!);
+  }
+
+  /** All accounts to which there is an objection, each with its text. */
+  get objections(): readonly (readonly [accountId: string, text: string])[] {
+    return [...this.others.accountIds].flatMap((accountId) => {
+      const text = this.objectionTo(accountId);
+      return text === undefined ? [] : [[accountId, text] as const];
+    });
+  }
+
+  /** Returns a cell that knows of a later switch of an account that this one would serve. */
+  outdatedBy(accountId: string): string | undefined {
+    return this.others.find(
+      accountId,
+      ({ placement }) => outdates(placement, this.placementOf(accountId)) && this.isHere(accountId),
+    );
   }
 
   /** Returns the cell that has the tables of an account that is assigned here, and empty here. */
   strandedIn(accountId: string): string | undefined {
     const catalog = this.#catalog;
-    for (const [name, accounts] of this.accountsElsewhere) {
-      if (!catalog || !accounts.has(accountId)) continue;
-      if (this.placementOf(accountId) || !this.isHere(accountId)) return undefined;
-      const { account } = catalog.forAccount(accountId).state;
-      return hasEntries(catalog.state, account) ? undefined : name;
-    }
-    return undefined;
+    const holder = this.others.find(accountId, ({ hasTables }) => hasTables);
+    if (!(catalog && holder) || this.placementOf(accountId) || !this.isHere(accountId))
+      return undefined;
+    const { account } = catalog.forAccount(accountId).state;
+    return hasEntries(catalog.state, account) ? undefined : holder;
+  }
+
+  /** Returns a cell that may still have a copy of an account that has been moved here. */
+  oldCopyIn(accountId: string): string | undefined {
+    if (lastSwitchOf(this.placementOf(accountId)) === 0 || !this.isHere(accountId))
+      return undefined;
+    const isCopy = ({ hasTables, placement }: AccountClaim) =>
+      placement ? placement.phase === 'left' || isHolding(placement.phase) : hasTables;
+    const isSilent = (name: string) => name !== this.localCell && !this.others.hasAnswered(name);
+    return this.others.find(accountId, isCopy) ?? [...this.all.keys()].find(isSilent);
   }
 
   #assigned(accountId: string): string {

@@ -6,7 +6,7 @@
 import { ServiceError } from '../base/errors.ts';
 import { KEY_LOOKUP_MS_MIN } from '../base/limits/cells.ts';
 import type { Timers } from '../host/timers.ts';
-import { type CallCell, CellRefusal } from './cell-api.ts';
+import { type CallCell, UnknownStep } from './cell-api.ts';
 
 export class UserKeys {
   readonly #others: () => readonly CallCell[];
@@ -30,7 +30,7 @@ export class UserKeys {
       return this.#accounts.get(accessKeyId) ?? Promise.reject();
     });
     return await Promise.any(answers).catch(({ errors }: AggregateError) => {
-      if (errors.every((error) => error === undefined || error instanceof CellRefusal))
+      if (errors.every((error) => error === undefined || error instanceof UnknownStep))
         return undefined;
       throw new ServiceError(
         'ServiceUnavailableException',

@@ -45,6 +45,14 @@ export function addCells(program: Command): void {
     .requiredOption('--from <cell>', 'the cell that has the copy')
     .option(...KEEP)
     .action(async (account, flags) => (await commands()).removeCopy(account, flags));
+  cells
+    .command('revive')
+    .description('make one copy of an account the valid one, after a restore or the loss of a cell')
+    .addHelpText('before', examples('tessera cells revive 000000000001 --in cell1'))
+    .argument('<account>', 'the twelve digits of the account')
+    .requiredOption('--in <cell>', 'the cell that has the copy')
+    .option('--force', 'do so although another cell has newer rows, or does not answer')
+    .action(async (account, flags) => (await commands()).reviveCopy(account, flags));
   for (const command of cells.commands)
     for (const option of OPTIONS)
       if (SETTINGS.includes(option.name)) command.addOption(flagOf(option));

@@ -233,8 +233,16 @@ function addCluster(program: Command): void {
     .addHelpText('before', examples('tessera cluster add-shards --total 12'))
     .requiredOption('--total <shards>', 'number of shards that the cluster has afterwards')
     .action(async (flags: AddShardsFlags) => {
-      const { addShards } = await import('./cluster/add-shards.ts');
+      const { addShards } = await import('./cluster/operate-cluster.ts');
       await addShards(flags);
+    });
+  withEndpoint(cluster.command('forget'))
+    .description('stop listing and reporting a member that has been shut down for good')
+    .argument('<member>', 'its name in SHOW MEMBERS')
+    .addHelpText('before', examples('tessera cluster forget c1'))
+    .action(async (member: string, flags: EndpointFlags) => {
+      const { forgetMember } = await import('./cluster/operate-cluster.ts');
+      await forgetMember(member, flags);
     });
 }
 

@@ -1,10 +1,15 @@
 import type { Command } from 'commander';
-import { expect, test } from 'vitest';
+import { beforeEach, expect, test } from 'vitest';
 import { createProgram } from './program.ts';
+
+let warnings: string[];
+beforeEach(() => {
+  warnings = [];
+});
 
 /** Returns the command and all its subcommands, each of which throws instead of exiting. */
 function commandsOf(command: Command): readonly Command[] {
-  command.exitOverride().configureOutput({ outputError: () => {} });
+  command.exitOverride().configureOutput({ writeErr: (text) => warnings.push(text) });
   return [command, ...command.commands.flatMap(commandsOf)];
 }
 
@@ -14,25 +19,24 @@ function parsed(name: string, ...args: string[]) {
   return command.opts();
 }
 
-test('every flag of every command accumulates or refuses a second value', () => {
-  const outcomes = { accumulated: 0, refused: 0 };
+test('every flag of every command accumulates, or takes its last value and says so', () => {
+  const outcomes = { accumulated: 0, overridden: 0 };
   for (const command of commandsOf(createProgram())) {
     for (const option of command.options.filter((each) => each.required || each.optional)) {
       const [first, second] = option.argChoices ?? ['first', 'second'];
       const where = `${command.name()} ${option.long}`;
-      try {
-        command.parseOptions([`${option.long}=${first}`, `${option.long}=${second}`]);
-      } catch (error) {
-        expect((error as Error).message, where).toContain(`${option.long} can be given only once`);
-        outcomes.refused++;
-        continue;
-      }
-      expect(String(command.opts()[option.attributeName()]), where).toBe(`${first},${second}`);
-      outcomes.accumulated++;
+      command.parseOptions([`${option.long}=${first}`, `${option.long}=${second}`]);
+      const value = String(command.opts()[option.attributeName()]);
+      const isOverridden = value === second;
+      if (!isOverridden) expect(value, where).toBe(`${first},${second}`);
+      expect(warnings.splice(0), where).toEqual(
+        isOverridden && command.name() !== 'serve' ? [expect.stringContaining(option.long!)] : [],
+      );
+      outcomes[isOverridden ? 'overridden' : 'accumulated']++;
     }
   }
   expect(outcomes.accumulated).toBeGreaterThan(8);
-  expect(outcomes.refused).toBeGreaterThan(100);
+  expect(outcomes.overridden).toBeGreaterThan(100);
 });
 
 test('lists are joined, and the same value may be repeated', () => {
@@ -44,6 +48,7 @@ test('lists are joined, and the same value may be repeated', () => {
 });
 
 test('an alias and a negation count as the same flag', () => {
-  expect(() => parsed('import', '--zone', 'UTC', '--timezone', 'CET')).toThrow('only once');
-  expect(() => parsed('demo', '--live', '--no-live')).toThrow('only once');
+  parsed('import', '--zone', 'UTC', '--timezone', 'CET');
+  expect(parsed('demo', '--live', '--no-live')).toMatchObject({ live: false });
+  expect(warnings).toHaveLength(2);
 });

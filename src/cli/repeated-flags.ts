@@ -1,7 +1,7 @@
 /**
  * Keeps a repeated flag from silently cancelling its earlier value. A flag that takes a list
- * accumulates: `--missing MM --missing -1` means `--missing MM,-1`. Any other flag refuses a
- * second, different value.
+ * accumulates: `--missing MM --missing -1` means `--missing MM,-1`. Any other flag takes its
+ * last value, which scripts rely on to override their defaults, and the command says so.
  */
 import type { Command } from 'commander';
 
@@ -19,8 +19,11 @@ export function checkRepeatedFlags(command: Command): void {
       const [earlier, value] = [given.get(key), command.getOptionValue(key)];
       if (earlier !== undefined && earlier !== value) {
         // The values are not shown, because they may be secrets.
-        if (!LIST.test(option.flags)) command.error(`error: ${option.long} can be given only once`);
-        command.setOptionValueWithSource(key, `${earlier},${value}`, 'cli');
+        const warning = `tessera: ${option.long} is given more than once; its last value counts\n`;
+        if (LIST.test(option.flags))
+          command.setOptionValueWithSource(key, `${earlier},${value}`, 'cli');
+        // A server's standard error is its log, which programs read.
+        else if (command.name() !== 'serve') command.configureOutput().writeErr?.(warning);
       }
       given.set(key, command.getOptionValue(key));
     });

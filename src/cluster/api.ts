@@ -12,12 +12,22 @@ export {
   serveFragments,
 } from './cluster-readers.ts';
 export { COMMON_ROWS_VERSION, MEMBER_ROWS_PATH, serveCommonRequest } from './common-rows.ts';
+export { forgetMember, serveForgetting } from './forget-member.ts';
 export { encodeOutcomes, ForwardedBatches, MEMBER_BATCH_PATH } from './forwarded-batch.ts';
 export { MEMBER_WRITE_PATH, outcomesToJson } from './forwarded-json.ts';
 export { readSettings } from './forwarded-settings.ts';
+export { missedBy } from './health-reports.ts';
 export { MemberChoice } from './member-choice.ts';
+export { MemberHealth, type ProbedStore } from './member-health.ts';
+export { MEMBER_PROBE_PATH } from './member-probes.ts';
 export { memberTag } from './member-tag.ts';
-export { isMemberToken, MEMBER_TOKEN_HEADER, memberToken } from './member-token.ts';
+export {
+  isSameToken,
+  MEMBER_TOKEN_HEADER,
+  newMemberToken,
+  sharedMemberToken,
+  TOKEN_REFUSAL,
+} from './member-token.ts';
 export { type KnownMember, MEMBER_ROLE, type Member, Members } from './members.ts';
 export {
   MEMBER_CALL_PATH,

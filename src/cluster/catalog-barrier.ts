@@ -8,15 +8,15 @@
  *   users, policies and tags  A stale member would still honour a revoked permission.
  *   row mutations             A stale member would return the old rows.
  *
- * The barrier does not wait for a member whose heartbeats have stopped. Its shards fail over, and
- * their WALs reject its appends. A member that has received no heartbeats for nearly the same
- * timeout assumes that it may have been skipped, and catches up before it authorizes a user or runs
- * a query.
+ * A member that only others hear is asked through one of them. The barrier does not wait for a
+ * member that nobody hears, or that says it is cut off from the log. Its shards fail over, and
+ * their WALs reject its appends. Such a member assumes that it may have been skipped, and catches
+ * up before it authorizes a user or runs a query.
  */
 import { ServiceError } from '../base/errors.ts';
 import {
+  MEMBER_HEARD_MS,
   MEMBER_HEARTBEAT_MS,
-  MEMBER_SILENCE_MS,
   OWNER_RESPONSE_MS_MAX,
   READ_BARRIER_MS_MAX,
   SHARD_WATCH_MS,
@@ -25,12 +25,11 @@ import type { Catalog } from '../catalog/api.ts';
 import type { Clock } from '../host/clock.ts';
 import { type Timers, within } from '../host/timers.ts';
 import { type Bus, BusError } from '../substrate/bus/api.ts';
-import { MEMBER_ROLE, type Members } from './members.ts';
+import { heardOnlyByOthers, isCutOff } from './health-reports.ts';
+import { MEMBER_ROLE, type Members, memberOf } from './members.ts';
 
 const CATALOG_ROLE = 'memory.catalog';
 const NOTHING = new Uint8Array(0);
-/** The silence timeout, less a margin: two members can hear each other one heartbeat apart. */
-const UNHEARD_MS_MAX = MEMBER_SILENCE_MS - 2 * MEMBER_HEARTBEAT_MS;
 
 export interface CatalogBarrierOptions {
   readonly bus: Bus;
@@ -52,13 +51,16 @@ export class CatalogBarrier {
     this.#options = options;
     const { bus, members, catalog, clock } = options;
     this.#disposers = [
-      bus.serve(CATALOG_ROLE, members.self.name, async () => {
-        await catalog.catchUp();
+      bus.serve(CATALOG_ROLE, members.self.name, async (target) => {
+        if (target.length === 0) await catalog.catchUp();
+        else await this.#ask(`${Buffer.from(target)}`);
         return NOTHING;
       }),
-      bus.watch(MEMBER_ROLE, ({ member }) => {
+      bus.watch(MEMBER_ROLE, (heartbeat) => {
+        const { name, health } = memberOf(heartbeat);
+        if (name === members.name || health?.hears.includes(members.name) === false) return;
+        if (isCutOff(members)) return;
         // The first heartbeat after a gap does not prove that nothing changed during the gap.
-        if (member === members.self.name) return;
         if (this.#isCurrent) this.#currentMs = clock.elapsedMs();
         else this.#catchUpEarly();
       }),
@@ -72,9 +74,9 @@ export class CatalogBarrier {
 
   /** Resolves when all members have applied everything committed before the call. */
   async pass(): Promise<void> {
-    const { members } = this.#options;
-    const others = members.present.filter(({ name }) => name !== members.self.name);
-    await Promise.all(others.map(({ name }) => this.#requestCatchUp(name)));
+    const { self, others } = this.#options.members;
+    const names = [...others.map(({ name }) => name), ...heardOnlyByOthers(self, others)];
+    await Promise.all(names.map((name) => this.#requestCatchUp(name)));
   }
 
   /**
@@ -86,7 +88,7 @@ export class CatalogBarrier {
   }
 
   get #isCurrent(): boolean {
-    return this.#options.clock.elapsedMs() - this.#currentMs < UNHEARD_MS_MAX;
+    return this.#options.clock.elapsedMs() - this.#currentMs < MEMBER_HEARD_MS;
   }
 
   /**
@@ -115,17 +117,28 @@ export class CatalogBarrier {
     this.#currentMs = Math.max(this.#currentMs, startMs);
   }
 
+  /** Tries each way to the member in turn, for as long as there is one. */
   async #requestCatchUp(member: string): Promise<void> {
-    const { bus, members, timers } = this.#options;
-    const request = { role: CATALOG_ROLE, member, payload: NOTHING };
-    while (members.find(member) !== undefined) {
+    const { members, timers } = this.#options;
+    for (let attempt = 0; ; attempt++) {
+      const { others } = members;
+      const ways = [
+        ...others.filter(({ name }) => name === member),
+        ...others.filter(({ health }) => health?.hears.includes(member)),
+      ];
+      if (ways.length === 0 || (ways[0]!.name === member && isCutOff(ways[0]!))) return;
       try {
-        await bus.request({ ...request, timeoutMs: OWNER_RESPONSE_MS_MAX });
-        return;
+        return await this.#ask(member, ways[attempt % ways.length]!.name);
       } catch (error) {
         if (!(error instanceof BusError)) throw error;
         await timers.sleep(SHARD_WATCH_MS);
       }
     }
+  }
+
+  async #ask(member: string, via = member): Promise<void> {
+    const payload = via === member ? NOTHING : Buffer.from(member);
+    const request = { role: CATALOG_ROLE, member: via, payload, timeoutMs: OWNER_RESPONSE_MS_MAX };
+    await this.#options.bus.request(request);
   }
 }

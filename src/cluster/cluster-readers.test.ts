@@ -45,6 +45,7 @@ function newReaders(others: Readonly<Record<string, number | undefined>>) {
   const readers = new ClusterReaders({
     ...deps,
     members,
+    probes: { reaches: () => true },
     isHeld: () => false,
     pass: async () => ({ due: new Map() }),
     readHere: () => Promise.reject(new Error('not here')),

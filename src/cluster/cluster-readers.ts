@@ -7,7 +7,8 @@
  *   POST <worker>/member/compaction         objects ───────────────► those that it has written
  *
  * A response can take long, so an idle connection does not indicate failure. A process counts as
- * down when its heartbeats stop, and the request is then sent to another one.
+ * down when its heartbeats stop or its port does not answer probes, and the request is then sent to
+ * another one.
  *
  * During a rolling upgrade, some processes may use a different FRAGMENT_FORMAT. They read no
  * objects for this process, and serve hot rows through the fallback protocol (common-rows.ts).
@@ -32,7 +33,8 @@ import {
   fromCommonResponse,
   MEMBER_ROWS_PATH,
 } from './common-rows.ts';
-import { formatOf, type Member, type Members } from './members.ts';
+import { MemberProbes, type Peer } from './member-probes.ts';
+import { formatOf, type Member, type Members, peerOf } from './members.ts';
 import { postWhileAlive } from './post-while-alive.ts';
 import { Presence } from './presence.ts';
 import { isMeantFor, membersFor } from './roles.ts';
@@ -55,7 +57,8 @@ export interface ClusterReadersOptions
   readonly clock: Clock;
   readonly timers: Timers;
   readonly members: Members;
-  /** Sends requests with the members' token. */
+  /** The probes of the other members. */
+  readonly probes: Pick<MemberProbes, 'reaches'>;
   readonly post: HttpPost;
   readonly readHere: ReadFragments;
 }
@@ -66,6 +69,7 @@ export class ClusterReaders implements RemoteReaders {
   readonly readHere: ReadFragments;
   readonly #options: ClusterReadersOptions;
   readonly #workers: Presence;
+  readonly #workerProbes: MemberProbes;
 
   constructor(options: ClusterReadersOptions) {
     this.#options = options;
@@ -73,6 +77,11 @@ export class ClusterReaders implements RemoteReaders {
     this.isHeld = options.isHeld;
     this.readHere = options.readHere;
     this.#workers = new Presence({ ...options, role: WORKER_ROLE });
+    this.#workerProbes = new MemberProbes({
+      ...options,
+      timeoutMs: WORKER_SILENCE_MS,
+      peers: () => this.#workers.heardWithin(WORKER_SILENCE_MS).map(peerOf),
+    });
   }
 
   untilCurrent(): Promise<void> | undefined {
@@ -90,7 +99,15 @@ export class ClusterReaders implements RemoteReaders {
   }
 
   get #usableWorkers(): readonly Heartbeat[] {
-    return this.#workers.present.filter((worker) => formatOf(worker) === FRAGMENT_FORMAT);
+    return this.#workers.present.filter(
+      (worker) =>
+        formatOf(worker) === FRAGMENT_FORMAT && this.#workerProbes.reaches(peerOf(worker)),
+    );
+  }
+
+  get #reachableMembers(): readonly Member[] {
+    const { members, probes } = this.#options;
+    return members.present.filter((member) => probes.reaches(member));
   }
 
   get isAlone(): boolean {
@@ -100,20 +117,20 @@ export class ClusterReaders implements RemoteReaders {
   get readers(): readonly string[] {
     const { workers } = this;
     if (workers.length > 0) return workers;
-    const members = this.#options.members.present.filter(
+    const members = this.#reachableMembers.filter(
       ({ isLeaving, partsFormat }) => !isLeaving && partsFormat === FRAGMENT_FORMAT,
     );
     return membersFor('query', members).map(({ name }) => name);
   }
 
   holdersOf(shard: ShardId): readonly string[] {
-    const { present, self } = this.#options.members;
+    const { self } = this.#options.members;
     // Fetching groups from another zone transfers less than fetching raw rows from this one.
     const distance = (member: Member): number =>
       (isMeantFor('query', member) ? 0 : 4) +
       (member.partsFormat === FRAGMENT_FORMAT ? 0 : 2) +
       (member.zone === self.zone ? 0 : 1);
-    return present
+    return this.#reachableMembers
       .filter(({ name, holds }) => name !== self.name && holds.has(shard))
       .sort((a, b) => distance(a) - distance(b))
       .map(({ name }) => name);
@@ -148,25 +165,28 @@ export class ClusterReaders implements RemoteReaders {
     { path, body: sent }: { readonly path: string; readonly body: Uint8Array },
     signal: AbortSignal,
   ): Promise<Uint8Array> {
-    const url = this.#urlOf(name);
-    if (url === undefined) throw new Error(`${name} is gone`);
+    const peer = this.#peerNamed(name);
+    if (peer === undefined) throw new Error(`${name} is gone`);
     const { status, body } = await postWhileAlive(
       this.#options,
-      { url: `${url}${path}`, body: sent, signal },
-      () => this.#urlOf(name) === url,
+      { peer, path, body: sent, signal },
+      () => this.#peerNamed(name)?.url === peer.url,
     );
     if (status !== 200) throw new Error(`${name} rejected the request: ${body}`);
     return body;
   }
 
   stop(): void {
+    this.#workerProbes.stop();
     this.#workers.stop();
   }
 
-  /** Returns undefined if the process is down or unknown. */
-  #urlOf(name: string): string | undefined {
+  /** Returns undefined if the process is down, unreachable or unknown. */
+  #peerNamed(name: string): Peer | undefined {
+    const { members, probes } = this.#options;
     const worker = this.#workers.find(name, WORKER_SILENCE_MS);
-    return worker ? String(worker.status['url']) : this.#options.members.find(name)?.url;
+    const peer = worker ? peerOf(worker) : members.find(name);
+    return peer && (worker ? this.#workerProbes : probes).reaches(peer) ? peer : undefined;
   }
 }
 
@@ -176,11 +196,11 @@ export class ClusterReaders implements RemoteReaders {
  */
 export function announceWorker(
   { bus, timers }: Pick<ClusterReadersOptions, 'bus' | 'timers'>,
-  { name, zone, url }: Pick<Member, 'name' | 'zone' | 'url'>,
+  { name, ...self }: Pick<Member, 'name' | 'zone' | 'url'> & { readonly token: string },
   cache: { readonly bytesMax: number },
 ): () => void {
   const beat = (): void => {
-    const status = { zone, url, partsFormat: FRAGMENT_FORMAT, cacheBytes: cache.bytesMax };
+    const status = { ...self, partsFormat: FRAGMENT_FORMAT, cacheBytes: cache.bytesMax };
     bus.beat({ role: WORKER_ROLE, member: name, status });
   };
   beat();

@@ -24,7 +24,13 @@ async function newChoice(): Promise<MemberChoice> {
   await catalog.own.createTable(HEAT);
   const bus = new InProcessBus(systemTimers);
   serveTableShards({ bus, self: 'ingest-0', catalog, accountOf: () => catalog.own.accountId });
-  const choice = new MemberChoice({ bus, clock, timers: systemTimers, zone: 'a' });
+  const choice = new MemberChoice({
+    post: expect.unreachable,
+    bus,
+    clock,
+    timers: systemTimers,
+    zone: 'a',
+  });
   onTestFinished(() => choice.stop());
   for (const [member, status] of Object.entries(MEMBERS)) {
     bus.beat({ role: MEMBER_ROLE, member, status: { ...status, url: member } });

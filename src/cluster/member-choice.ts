@@ -8,17 +8,20 @@
  * A member with a skewed clock gets no requests, because it would reject their signatures and
  * validate their timestamps against the wrong time.
  *
- * A member that recently failed to accept a request ranks last. Requests to a member whose
- * heartbeats stop are aborted immediately. If all heartbeats stop, however, the gateway has lost
- * its own NATS server, and keeps using the last known members until it reconnects.
+ * A member ranks last if it recently failed to accept a request, or if its probes find it unready
+ * or unreachable. Requests to a member are aborted when its heartbeats stop or a probe fails. If
+ * all heartbeats stop, however, the gateway has lost its own NATS server, and keeps using the last
+ * known members until it reconnects.
  */
 import { createHash } from 'node:crypto';
 import type { ShardId } from '../base/brand.ts';
-import { GATEWAY_AVOIDS_MS, SHARD_WATCH_MS } from '../base/limits/cluster.ts';
+import { GATEWAY_AVOIDS_MS, PROBE_MS_MAX, SHARD_WATCH_MS } from '../base/limits/cluster.ts';
 import type { Clock } from '../host/clock.ts';
+import type { HttpPost } from '../host/network/http-post.ts';
 import type { Timers } from '../host/timers.ts';
 import type { Bus } from '../substrate/bus/api.ts';
 import { isSkewed } from './clock-differences.ts';
+import { MemberProbes } from './member-probes.ts';
 import { MEMBER_ROLE, type Member, memberOf } from './members.ts';
 import { Presence } from './presence.ts';
 import { isMeantFor, type Workload, withEffectiveRoles } from './roles.ts';
@@ -28,6 +31,8 @@ export interface MemberChoiceOptions {
   readonly bus: Bus;
   readonly clock: Clock;
   readonly timers: Timers;
+  /** Sends the probes. */
+  readonly post: HttpPost;
   /** The gateway's zone. If it is empty, all members are equally near. */
   readonly zone: string;
 }
@@ -36,7 +41,9 @@ export interface MemberChoiceOptions {
 export interface RequestRoute {
   readonly workload?: Workload | undefined;
   readonly table?: NamedTable | undefined;
-  /** Requests with the same value go to the same member while it is available, whatever its load. */
+  /**
+   * Requests with the same value go to the same member while it is available, whatever its load.
+   */
   readonly affinity?: string | undefined;
 }
 
@@ -51,6 +58,7 @@ export class MemberChoice {
   readonly #options: MemberChoiceOptions;
   readonly #presence: Presence;
   readonly #tableShards: TableShards;
+  readonly #probes: MemberProbes;
   readonly #stopWatching: () => void;
   #known: readonly Member[] = [];
   /** In-flight requests by member URL. */
@@ -64,11 +72,18 @@ export class MemberChoice {
     this.#options = options;
     this.#presence = new Presence({ ...options, role: MEMBER_ROLE });
     this.#tableShards = new TableShards(options);
+    const peers = () => this.#known;
+    this.#probes = new MemberProbes({ ...options, timeoutMs: PROBE_MS_MAX, peers });
     this.#stopWatching = options.timers.every(SHARD_WATCH_MS, () => this.#refresh());
   }
 
   get isEmpty(): boolean {
     return this.#known.length === 0;
+  }
+
+  /** Whether some member can serve the requests of this gateway now. */
+  get canServe(): boolean {
+    return this.#known.some((member) => this.#isServing(member));
   }
 
   /** Whether the table of a request can affect the choice. */
@@ -114,21 +129,28 @@ export class MemberChoice {
 
   stop(): void {
     this.#stopWatching();
+    this.#probes.stop();
     this.#presence.stop();
+  }
+
+  #isServing(member: Member): boolean {
+    return !member.isStarting && !member.isLeaving && this.#probes.outcomeOf(member) === 'ready';
   }
 
   /** Returns all members unless one with the right role is serving. */
   #membersFor(workload: Workload | undefined): readonly Member[] {
     if (workload === undefined) return this.#known;
     const meant = this.#known.filter((member) => isMeantFor(workload, member));
-    const isServed = meant.some(({ isStarting, isLeaving }) => !isStarting && !isLeaving);
-    return isServed ? meant : this.#known;
+    return meant.some((member) => this.#isServing(member)) ? meant : this.#known;
   }
 
-  #rank({ url, zone, isLeaving, role, owns }: Member, shard: ShardId | undefined): number {
+  #rank(member: Member, shard: ShardId | undefined): number {
+    const { url, zone, isLeaving, role, owns } = member;
     const { zone: own } = this.#options;
     const distance = own === '' || zone === own ? 0 : 1;
-    if (isLeaving || this.#avoided.has(url)) return 2 + distance;
+    const outcome = this.#probes.outcomeOf(member);
+    if (outcome === 'unreachable') return 4 + distance;
+    if (isLeaving || outcome === 'unready' || this.#avoided.has(url)) return 2 + distance;
     // The rows have to reach their owner in any case, however far away or busy it is.
     return role === 'ingest' && shard !== undefined && owns.has(shard) ? -1 : distance;
   }
@@ -143,10 +165,18 @@ export class MemberChoice {
     const nowMs = this.#options.clock.elapsedMs();
     for (const [url, untilMs] of this.#avoided) if (untilMs < nowMs) this.#avoided.delete(url);
     const heard = withEffectiveRoles(this.#presence.present.map(memberOf));
-    if (heard.length === 0) return;
-    const clocks = this.#presence.clockDifferences;
-    this.#known = heard.filter(({ name }) => !isSkewed(clocks.get(name) ?? 0));
-    const urls = new Set(heard.map(({ url }) => url));
+    if (heard.length > 0) {
+      const clocks = this.#presence.clockDifferences;
+      this.#known = heard.filter(({ name }) => !isSkewed(clocks.get(name) ?? 0));
+    }
+    if (this.#inFlight.size === 0) return;
+    const live = heard.length > 0 ? heard : this.#known;
+    // A member that is leaving has closed its port, but still completes its responses.
+    const urls = new Set(
+      live
+        .filter((member) => member.isLeaving || this.#probes.reaches(member))
+        .map(({ url }) => url),
+    );
     for (const [url, waiting] of this.#inFlight) {
       if (!urls.has(url)) for (const { onSilence } of [...waiting]) onSilence();
     }

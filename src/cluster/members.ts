@@ -5,7 +5,11 @@
  * false suspicion, for example of a member that paused briefly, costs time but loses no rows.
  */
 import type { ShardId } from '../base/brand.ts';
-import { MEMBER_SILENCE_MS, MEMBER_UPGRADE_MS_MAX } from '../base/limits/cluster.ts';
+import {
+  MEMBER_HEARD_MS,
+  MEMBER_SILENCE_MS,
+  MEMBER_UPGRADE_MS_MAX,
+} from '../base/limits/cluster.ts';
 import { UnusableDependency } from '../base/unusable-dependency.ts';
 import { RECORDS_FORMAT } from '../catalog/api.ts';
 import type { Clock } from '../host/clock.ts';
@@ -15,18 +19,18 @@ import { FRAGMENT_FORMAT } from '../operators/api.ts';
 import type { Bus, Heartbeat } from '../substrate/bus/api.ts';
 import { isSkewed } from './clock-differences.ts';
 import { BATCH_FORMAT } from './forwarded-batch.ts';
+import { type HealthReport, healthOf } from './health-reports.ts';
+import type { Peer } from './member-probes.ts';
 import { Presence } from './presence.ts';
 import { withEffectiveRoles } from './roles.ts';
 
 /** The bus role that all members share. */
 export const MEMBER_ROLE = 'memory';
 
-export interface Member {
+export interface Member extends Peer {
   /** The name is unique in the cell and stays the same after a restart. */
   readonly name: string;
   readonly zone: string;
-  /** The address for other members: `http://host:port`. */
-  readonly url: string;
   /** Undefined for older versions, which have no roles. */
   readonly role?: MemberRole | undefined;
   /** Whether the member is still loading its replicas. Older versions do not report it. */
@@ -47,6 +51,8 @@ export interface Member {
   readonly batchFormat?: number | undefined;
   /** The RECORDS_FORMAT that it supports (catalog/log/compatibility.ts). */
   readonly recordsFormat: number;
+  /** Undefined up to version 0.6.0. */
+  readonly health?: HealthReport | undefined;
 }
 
 /** A member that has been seen at some time. It may be down now. */
@@ -61,7 +67,7 @@ export interface MembersOptions {
   readonly bus: Bus;
   readonly clock: Clock;
   readonly timers: Timers;
-  readonly self: Pick<Member, 'name' | 'zone' | 'url' | 'version' | 'role'>;
+  readonly self: Pick<Member, 'name' | 'zone' | 'url' | 'token' | 'version' | 'role'>;
   /** The format that this member advertises; by default the newest that it supports. */
   readonly recordsFormat?: number;
   /** Returns this member's current `owns`; `held` returns its `holds`. */
@@ -75,21 +81,26 @@ export class Members {
   readonly #presence: Presence;
   readonly #startMs: number;
   readonly #stopWatchingName: () => void;
-  #namesakeUrl: string | undefined;
+  /** Another member with the name or the address of this one. */
+  #double: Member | undefined;
   #isStarting = true;
   #isLeaving = false;
   /** Returns the trusted time of this member, which is 0 until it has one. */
   trustedMs = (): number => 0;
+  /** What this member's heartbeats report about its connections (member-health.ts). */
+  health: HealthReport = { hears: [], unreached: [], lacks: [], confirms: [], faults: 0 };
 
   constructor(options: MembersOptions) {
     this.#options = options;
     this.#startMs = options.clock.elapsedMs();
-    const { name: member, zone, url, version = '', role = 'all' } = options.self;
+    const { name: member, zone, url, token, version = '', role = 'all' } = options.self;
     const self = () => ({
       member,
       status: {
         zone,
         url,
+        ...(token && { token }),
+        health: JSON.stringify(this.health),
         version,
         role,
         isStarting: this.#isStarting,
@@ -108,36 +119,64 @@ export class Members {
     this.#presence.beat();
     this.#stopWatchingName = options.bus.watch(MEMBER_ROLE, (heartbeat) => {
       const other = memberOf(heartbeat);
-      if (other.name === member && other.url !== url && !other.isLeaving)
-        this.#namesakeUrl = other.url;
+      const isSelf = other.name === member && other.url === url && other.token === token;
+      if (!isSelf && !other.isLeaving && (other.name === member || other.url === url))
+        this.#double = other;
     });
   }
 
   /**
-   * Throws if another member has used this name since this one began to start. The two would keep
-   * taking each other's shards. A predecessor that is shutting down does not count.
+   * Throws if another member has used this name or this address since this one began to start. With
+   * one name they would keep taking each other's shards, and with one address others would reach
+   * only one of them. A predecessor that is shutting down does not count.
    */
-  requireOwnName(): void {
-    if (this.#namesakeUrl === undefined) return;
+  requireOwnIdentity(): void {
+    if (this.#double === undefined) return;
+    const { name, url } = this.#double;
+    if (url === this.#options.self.url) {
+      throw new UnusableDependency(
+        `the member ${name} also advertises ${url}; give each member the address at which the ` +
+          'others reach it, with --host or --member-url',
+      );
+    }
     throw new UnusableDependency(
-      `the member at ${this.#namesakeUrl} is also named ${this.#options.self.name}; ` +
+      `the member at ${url} is also named ${name}; ` +
         'stop it, or give this one another name with --member',
     );
   }
 
+  get name(): string {
+    return this.#options.self.name;
+  }
+
+  /** The other live members, with the roles that they announce. */
+  get others(): readonly Member[] {
+    return this.#othersAmong(this.#presence.present);
+  }
+
+  /** Those of them that this member's health report lists. */
+  get recentlyHeard(): readonly Member[] {
+    return this.#othersAmong(this.#presence.heardWithin(MEMBER_HEARD_MS));
+  }
+
+  #othersAmong(heartbeats: readonly Heartbeat[]): readonly Member[] {
+    return heartbeats.map(memberOf).filter(({ name }) => name !== this.name);
+  }
+
+  /** Stops listing a member that is down. Returns whether it was known. */
+  forget(name: string): boolean {
+    return this.#presence.forget(name);
+  }
+
   /** All other members ever seen, including those that are down. */
   get known(): readonly Member[] {
-    return this.#presence.known
-      .map(memberOf)
-      .filter(({ name }) => name !== this.#options.self.name);
+    return this.#othersAmong(this.#presence.known);
   }
 
   /** All live members, including this one, sorted by name and with their effective roles. */
   get present(): readonly Member[] {
-    const others = this.#presence.present
-      .map(memberOf)
-      .filter(({ name }) => name !== this.#options.self.name);
-    return withEffectiveRoles([this.self, ...others].sort((a, b) => (a.name < b.name ? -1 : 1)));
+    const all = [this.self, ...this.others];
+    return withEffectiveRoles(all.sort((a, b) => (a.name < b.name ? -1 : 1)));
   }
 
   /** The live members that are not leaving and whose clocks are right. */
@@ -188,7 +227,8 @@ export class Members {
     const holds = new Set(held());
     const applied = this.#applied;
     const formats = { partsFormat: FRAGMENT_FORMAT, batchFormat: BATCH_FORMAT, recordsFormat };
-    return { ...self, ...formats, role, isStarting, isLeaving, owns: owned(), holds, applied };
+    const shards = { owns: owned(), holds, applied };
+    return { ...self, ...formats, ...shards, role, isStarting, isLeaving, health: this.health };
   }
 
   get #applied(): ReadonlyMap<ShardId, number> {
@@ -245,11 +285,11 @@ export function memberOf(heartbeat: Heartbeat): Member {
 }
 
 function readMember(heartbeat: Heartbeat): Member {
-  const { member: name, status } = heartbeat;
+  const { status } = heartbeat;
   return {
-    name,
+    ...peerOf(heartbeat),
     zone: String(status['zone']),
-    url: String(status['url']),
+    health: healthOf(heartbeat),
     role: status['role'] as MemberRole | undefined,
     isStarting: status['isStarting'] === true,
     isLeaving: status['isLeaving'] === true,
@@ -262,6 +302,11 @@ function readMember(heartbeat: Heartbeat): Member {
     // Older versions do not report it.
     recordsFormat: Number(status['recordsFormat'] ?? 1),
   };
+}
+
+/** Returns how to reach the member or worker. */
+export function peerOf({ member: name, status }: Heartbeat): Peer {
+  return { name, url: String(status['url']), token: status['token'] as string | undefined };
 }
 
 /** Returns the FRAGMENT_FORMAT of a member or worker; undefined for the first release. */

@@ -13,6 +13,7 @@ import type { ShardId, TableId } from '../base/brand.ts';
 import type { Origin } from '../base/caller.ts';
 import { SERVICE_ERRORS, ServiceError, type ServiceErrorName } from '../base/errors.ts';
 import {
+  FORWARDED_CALL_MS_MAX,
   FORWARDED_WRITE_MS_MAX,
   QUERY_SILENCE_MS_MAX,
   SHARD_WATCH_MS,
@@ -33,7 +34,9 @@ import type {
 import { BATCH_FORMAT, decodeOutcomes, encodeBatch, MEMBER_BATCH_PATH } from './forwarded-batch.ts';
 import { batchToJson, MEMBER_WRITE_PATH, outcomesFromJson } from './forwarded-json.ts';
 import { settingsQuery } from './forwarded-settings.ts';
+import type { MemberProbes } from './member-probes.ts';
 import { memberTag, tagOf } from './member-tag.ts';
+import { TOKEN_REFUSAL } from './member-token.ts';
 import type { Member, Members } from './members.ts';
 import { postWhileAlive } from './post-while-alive.ts';
 import { newAttempt, type WriteFence } from './write-fence.ts';
@@ -41,8 +44,6 @@ import { newAttempt, type WriteFence } from './write-fence.ts';
 export const MEMBER_CALL_PATH = '/member/call';
 
 const OK = 200;
-/** The status returned by a member that owns a shard but does not accept rows yet. */
-const STARTING = 503;
 
 const BINARY = {
   path: MEMBER_BATCH_PATH,
@@ -68,7 +69,7 @@ export interface PeersOptions {
   readonly catalog: Catalog;
   readonly timers: Timers;
   readonly fence: WriteFence;
-  /** Sends requests with the members' token. */
+  readonly probes: Pick<MemberProbes, 'reaches'>;
   readonly post: HttpPost;
   /** Stores rows for shards that this member acquired after the rows were routed. */
   readonly takeHere: (batch: RecordBatch, rows: ShardRows) => Promise<readonly RecordOutcome[]>;
@@ -118,8 +119,7 @@ export class Peers implements OtherOwners {
 
   /** The other live members. */
   get others(): readonly Member[] {
-    const { members } = this.#options;
-    return members.present.filter(({ name }) => name !== members.self.name);
+    return this.#options.members.others;
   }
 
   /** Returns the member that runs or ran the query, or undefined if it is this one or unknown. */
@@ -130,9 +130,9 @@ export class Peers implements OtherOwners {
     return members.known.find(({ name }) => memberTag(name) === tag);
   }
 
-  /** Tolerates a few seconds of missed heartbeats, because no other member has the query. */
+  /** Tolerates a few seconds without signs of life, because no other member has the query. */
   async call(
-    { name, url }: Member,
+    peer: Member,
     call: {
       readonly operation: string;
       readonly body: Uint8Array;
@@ -144,22 +144,18 @@ export class Peers implements OtherOwners {
     const { forwardedFor, ...client } = call.client;
     const parameters = new URLSearchParams({ operation: call.operation, ...client });
     if (forwardedFor !== undefined) parameters.set('forwardedFor', forwardedFor);
-    const { members, timers, post } = this.#options;
-    const gone = new AbortController();
-    let silentMs = 0;
-    const stopWatching = timers.every(SHARD_WATCH_MS, () => {
-      silentMs = members.find(name) === undefined ? silentMs + SHARD_WATCH_MS : 0;
-      if (silentMs > QUERY_SILENCE_MS_MAX) gone.abort();
-    });
-    const signal = AbortSignal.any([gone.signal, call.signal]);
-    const response = await post(`${url}${MEMBER_CALL_PATH}?${parameters}`, call.body, signal)
-      .catch(() => {
-        const text = `The query was at ${name}, which does not answer. Run it again.`;
-        throw new ServiceError('ServiceUnavailableException', text);
-      })
-      .finally(stopWatching);
-    if (response.status === OK) return response.body;
-    throw errorOf(response);
+    const { members, probes } = this.#options;
+    let [waitedMs, silentMs] = [0, 0];
+    const isAlive = (): boolean => {
+      waitedMs += SHARD_WATCH_MS;
+      silentMs = members.find(peer.name) && probes.reaches(peer) ? 0 : silentMs + SHARD_WATCH_MS;
+      return silentMs <= QUERY_SILENCE_MS_MAX && waitedMs <= FORWARDED_CALL_MS_MAX;
+    };
+    const request = { ...call, peer, path: `${MEMBER_CALL_PATH}?${parameters}` };
+    const response = await postWhileAlive(this.#options, request, isAlive).catch(() => undefined);
+    if (response?.status === OK) return response.body;
+    const text = `The query was at ${peer.name}, which does not answer. Run it again.`;
+    throw (response && errorOf(response)) ?? new ServiceError('ServiceUnavailableException', text);
   }
 
   /** Returns undefined if the owner is unavailable or does not respond. */
@@ -168,33 +164,35 @@ export class Peers implements OtherOwners {
     batch: RecordBatch,
     { table, shards, records: wanted }: OwnerBatch,
   ): Promise<PartialOutcomes | undefined> {
-    const { members, catalog, timers, takeHere } = this.#options;
+    const { members, probes, catalog, timers, takeHere } = this.#options;
     if (owner === members.self.name) {
       const outcomes = await takeHere(batch, { table, shards: new Set(shards) });
       return { records: wanted, outcomes: wanted.map((record) => outcomes[record]!) };
     }
     const member = owner === undefined ? undefined : members.find(owner);
-    if (member === undefined) return undefined;
+    if (member === undefined || !probes.reaches(member)) return undefined;
     const format = member.batchFormat === BATCH_FORMAT ? BINARY : FORMER;
     const records = wanted.slice(0, format.recordsMax);
     const body = format.encode(batch, records);
     const { settings } = batch;
     const target = `?table=${table}&shards=${shards.join(',')}${settingsQuery(settings)}`;
     const attempt = newAttempt(settings.fencingTokens);
-    const url = `${member.url}${format.path}${target}&tokens=${attempt.tokens}`;
+    const path = `${format.path}${target}&tokens=${attempt.tokens}`;
     const signal = abortAfter(timers, FORWARDED_WRITE_MS_MAX);
     // A hung member never responds. Abort once a shard has a new owner, and retry there.
     const isOwner = (): boolean =>
       shards.every((shard) => catalog.state.owners.get(shard) === member.name);
     const response = await postWhileAlive(
       this.#options,
-      { url, body, signal },
+      { peer: member, path, body, signal },
       () => members.find(member.name) !== undefined && isOwner(),
     ).catch(() => undefined);
-    if (response === undefined) settings.fencingTokens = attempt.revoke(settings.fencingTokens);
-    if (response === undefined || response.status === STARTING) return undefined;
-    if (response.status !== OK) throw errorOf(response);
-    return { records, outcomes: format.outcomesOf(response.body) };
+    if (response?.status === OK) return { records, outcomes: format.outcomesOf(response.body) };
+    const error = response && errorOf(response);
+    if (error === undefined) settings.fencingTokens = attempt.revoke(settings.fencingTokens);
+    // An owner that is still starting answers that it is unavailable.
+    if (error === undefined || error.name === 'ServiceUnavailableException') return undefined;
+    throw error;
   }
 }
 
@@ -207,10 +205,25 @@ interface ErrorJson {
   readonly message?: string;
 }
 
-/** Converts another member's error response into the equivalent local error. */
-function errorOf({ body }: HttpPostResponse): ServiceError {
-  const { __type: type, message = '' } = JSON.parse(body.toString()) as ErrorJson;
+/**
+ * Converts another member's error response into the equivalent local error. Returns undefined if
+ * the failure lies between the two processes, and so says nothing about the client's request: a
+ * refused token, an unknown route, or the page of a proxy.
+ */
+function errorOf({ body }: HttpPostResponse): ServiceError | undefined {
+  const { __type: type, message = '' } = parsedError(body.toString());
   const name = type?.split('#').at(-1) ?? '';
-  const known = Object.hasOwn(SERVICE_ERRORS, name) ? name : 'InternalServerException';
-  return new ServiceError(known as ServiceErrorName, message);
+  if (!Object.hasOwn(SERVICE_ERRORS, name) || name === 'UnknownOperationException')
+    return undefined;
+  return message.startsWith(TOKEN_REFUSAL)
+    ? undefined
+    : new ServiceError(name as ServiceErrorName, message);
+}
+
+function parsedError(text: string): ErrorJson {
+  try {
+    return JSON.parse(text) ?? {};
+  } catch {
+    return {};
+  }
 }

@@ -62,6 +62,16 @@ export class Presence {
     return this.#recent().map(({ heartbeat }) => heartbeat);
   }
 
+  /** The last heartbeat of each process that has been silent for no longer than this. */
+  heardWithin(silenceMs: number): readonly Heartbeat[] {
+    return this.#recent(silenceMs).map(({ heartbeat }) => heartbeat);
+  }
+
+  /** Returns whether the process was known. It is known again from its next heartbeat on. */
+  forget(name: string): boolean {
+    return this.#heard.delete(name);
+  }
+
   /** The last heartbeat of a process, unless it has been silent for longer than this. */
   find(name: string, silenceMs: number): Heartbeat | undefined {
     return this.#recent(silenceMs).find(({ heartbeat }) => heartbeat.member === name)?.heartbeat;

@@ -122,6 +122,7 @@ it('catches up after a silence without waiting for a query', async () => {
     const self = { name, zone: name, url: '' };
     return new Members({ ...deps, self, owned: () => new Map(), held: () => [] });
   });
+  members[1]!.health = { ...members[1]!.health, hears: ['silent'] };
   const barrier = new CatalogBarrier({ ...deps, members: members[0]! });
   const catchUp = vi.spyOn(catalog, 'catchUp');
   await vi.waitFor(() => expect(catchUp).toHaveBeenCalled(), { timeout: 10_000 });

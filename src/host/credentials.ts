@@ -6,6 +6,8 @@
  * A key may name its account ("accountId": "123456789012"); keys without one belong to the default
  * account (`--account-id`). The first start generates one key, and operators may add more. Only the
  * owner can read the file: mode 0600 is restored at each start.
+ *
+ * The file of several cells also has "cellSecrets", a list of texts (cells/cell-secrets.ts).
  */
 import { randomBytes } from 'node:crypto';
 import { chmodSync, existsSync, readFileSync } from 'node:fs';
@@ -24,6 +26,7 @@ export interface AccessKey {
 
 export interface Credentials {
   readonly keys: readonly AccessKey[];
+  readonly cellSecrets?: readonly string[] | undefined;
   /** Undefined for keys that are only in memory. */
   readonly file: string | undefined;
 }
@@ -35,6 +38,7 @@ export class InvalidCredentials extends Error {
 
 const FILE_NAME = 'credentials.json';
 const OWNER_ONLY = 0o600;
+const CELL_SECRET_CHARS_MIN = 16;
 const ACCOUNT_ID = /^\d{12}$/;
 
 export function credentialsFileOf(dataDir: string): string {
@@ -49,7 +53,7 @@ export function openCredentials(dataDir: string): Credentials {
   const file = credentialsFileOf(dataDir);
   if (existsSync(file)) return readCredentials(file);
   const keys = [newAccessKey()];
-  writeKeys(file, keys);
+  writeCredentials(file, { keys });
   return { keys, file };
 }
 
@@ -59,7 +63,7 @@ export function readCredentials(file: string): Credentials {
     throw new InvalidCredentials(`there is no file of access keys at ${file}`);
   }
   restrictToOwner(file);
-  return { keys: parseKeys(readFileSync(file, 'utf8'), file), file };
+  return parseCredentials(readFileSync(file, 'utf8'), file);
 }
 
 /**
@@ -75,13 +79,19 @@ function restrictToOwner(file: string): void {
   }
 }
 
-/** Reads the keys of a file, after creating one for each account that has none. */
+/**
+ * Reads the keys in the file of several cells, after creating one for each account that has none.
+ * The file also gets a secret for the cells.
+ */
 export function keysForAccounts(file: string, accounts: readonly string[]): readonly AccessKey[] {
-  const existing = existsSync(file) ? readCredentials(file).keys : [];
-  const without = accounts.filter((id) => !existing.some(({ accountId }) => accountId === id));
-  if (without.length === 0) return existing;
-  const keys = [...existing, ...without.map((accountId) => ({ ...newAccessKey(), accountId }))];
-  writeKeys(file, keys);
+  const existing = existsSync(file) ? readCredentials(file) : { keys: [], cellSecrets: undefined };
+  const without = accounts.filter((id) => !existing.keys.some(({ accountId }) => accountId === id));
+  if (without.length === 0 && existing.cellSecrets !== undefined) return existing.keys;
+  const keys = [
+    ...existing.keys,
+    ...without.map((accountId) => ({ ...newAccessKey(), accountId })),
+  ];
+  writeCredentials(file, { keys, cellSecrets: existing.cellSecrets ?? [newSecret()] });
   return keys;
 }
 
@@ -90,38 +100,53 @@ export function temporaryCredentials(): Credentials {
   return { keys: [newAccessKey()], file: undefined };
 }
 
-function writeKeys(file: string, keys: readonly AccessKey[]): void {
-  replaceFile(file, `${JSON.stringify({ keys }, null, 2)}\n`, OWNER_ONLY);
+function writeCredentials(file: string, contents: Omit<Credentials, 'file'>): void {
+  replaceFile(file, `${JSON.stringify(contents, null, 2)}\n`, OWNER_ONLY);
 }
 
 export function newAccessKey(): AccessKey {
   const id = randomBytes(10).toString('hex').toUpperCase().slice(0, 16);
   return {
     accessKeyId: GENERATED_KEY_PREFIX + id,
-    secretAccessKey: randomBytes(30).toString('base64url'),
+    secretAccessKey: newSecret(),
   };
 }
 
-function parseKeys(text: string, file: string): readonly AccessKey[] {
-  const keys = keysIn(text);
+function newSecret(): string {
+  return randomBytes(30).toString('base64url');
+}
+
+/** Throws InvalidCredentials. */
+export function parseCredentials(text: string, file: string): Credentials {
+  const { keys, cellSecrets } = fieldsIn(text);
   if (!Array.isArray(keys) || keys.length === 0 || !keys.every(isAccessKey)) {
     throw new InvalidCredentials(
       `${file} must hold {"keys": [{"accessKeyId": "…", "secretAccessKey": "…"}, …]}, an ` +
         '"accountId" being 12 digits; fix it, or remove it to generate a new key',
     );
   }
-  return keys;
+  if (cellSecrets === undefined) return { keys, file };
+  if (!Array.isArray(cellSecrets) || cellSecrets.length === 0 || !cellSecrets.every(isCellSecret)) {
+    throw new InvalidCredentials(
+      `"cellSecrets" in ${file} must be a list of texts, each of at least ${CELL_SECRET_CHARS_MIN} characters`,
+    );
+  }
+  return { keys, cellSecrets, file };
+}
+
+function isCellSecret(secret: unknown): secret is string {
+  return typeof secret === 'string' && secret.length >= CELL_SECRET_CHARS_MIN;
 }
 
 /**
- * Returns undefined if the text is malformed. Strips the byte-order mark that Windows editors add
+ * Returns no fields if the text is malformed. Strips the byte-order mark that Windows editors add
  * and JSON.parse() rejects.
  */
-function keysIn(text: string): unknown {
+function fieldsIn(text: string): { readonly keys?: unknown; readonly cellSecrets?: unknown } {
   try {
-    return (JSON.parse(text.replace(/^\uFEFF/, '')) as { readonly keys?: unknown } | null)?.keys;
+    return JSON.parse(text.replace(/^\uFEFF/, '')) ?? {};
   } catch {
-    return undefined;
+    return {};
   }
 }
 

@@ -7,12 +7,13 @@
  */
 import { assertDefined } from '../base/assert.ts';
 import type { TableId } from '../base/brand.ts';
+import { SHARDS_MAX } from '../base/limits/cluster.ts';
 import { compareInt64, fromBigInt } from '../base/numbers/int64.ts';
 import type { SpaceCoordinate } from '../memory/api.ts';
 import { ManifestsNeeded, type Tile, type TileIndex } from '../tiles/api.ts';
 
-/** Number of remembered tiles: a busy table is written to in a few tiles side by side in space. */
-const RECENT_TILES_MAX = 16;
+/** Number of remembered tiles: a busy table is written to in one tile for each shard, or a few more. */
+const RECENT_TILES_MAX = SHARDS_MAX + 16;
 
 const SPACE_END = 1n << 64n;
 const TIME_END = 1n << 63n;

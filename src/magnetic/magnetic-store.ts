@@ -29,6 +29,7 @@ import { CHECKED_BLOCK_BYTES_MIN } from '../base/limits/range-reads.ts';
 import type { StoredFiles } from '../catalog/api.ts';
 import { type Clock, systemClock } from '../host/clock.ts';
 import { type Disk, removeIfThere } from '../host/files/disk.ts';
+import type { EvictableFiles } from '../host/files/disk-space.ts';
 import { emptyDirectory } from '../host/files/scratch-directory.ts';
 import type { Logger } from '../host/logger.ts';
 import { type Random, randomHex } from '../host/random.ts';
@@ -179,6 +180,11 @@ export class MagneticStore {
       bytesMax,
     });
     return new MagneticStore(options, checks, files);
+  }
+
+  /** Undefined where the objects are local files themselves. */
+  get diskCache(): EvictableFiles | undefined {
+    return this.#files;
   }
 
   /** The directories that an engine must be allowed to read and write. */

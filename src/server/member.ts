@@ -19,12 +19,17 @@ import {
   type MemberHandlers,
   makeOperations,
   memberRoutes,
+  type ServingPeer,
 } from '../api/api.ts';
 import { assertDefined } from '../base/assert.ts';
 import { UnusableDependency } from '../base/unusable-dependency.ts';
-import type { CallCell, Cell, CellDirectory } from '../cells/api.ts';
-import { cellToken } from '../cells/api.ts';
-import { memberToken, serveTableShards } from '../cluster/api.ts';
+import type { CallCell, Cell, CellDirectory, CellSecrets } from '../cells/api.ts';
+import {
+  isSameToken,
+  newMemberToken,
+  serveTableShards,
+  sharedMemberToken,
+} from '../cluster/api.ts';
 import { replayRefusal } from '../host/config/memory-plan.ts';
 import type { AccessKey, Credentials } from '../host/credentials.ts';
 import { boundBacktracking } from '../host/process/compiler.ts';
@@ -37,7 +42,7 @@ import { ServerBackup } from './backup/backup.ts';
 import { type Moves, startMoves } from './cells/moves.ts';
 import type { ServerDeps } from './deps.ts';
 import { diskMetrics } from './metrics.ts';
-import { callersOf } from './network/endpoints.ts';
+import { callersOf, memberOf } from './network/endpoints.ts';
 import { newChanges } from './services/changes.ts';
 import { watchClock } from './services/clock-watch.ts';
 import type { Jobs } from './services/jobs.ts';
@@ -78,7 +83,9 @@ export interface MemberOptions<L extends Listener> {
   readonly credentials: Credentials;
   readonly cells: CellDirectory;
   /** Present if there are other cells. */
-  readonly callCell?: ((cell: Cell) => CallCell) | undefined;
+  readonly otherCells?:
+    | { readonly secrets: CellSecrets; readonly callCell: (cell: Cell) => CallCell }
+    | undefined;
   readonly listen: (deps: ListenerDeps) => Promise<L>;
 }
 
@@ -112,29 +119,47 @@ export interface StopOutcome {
 export async function startMember<L extends Listener>(
   options: MemberOptions<L>,
 ): Promise<Member<L>> {
-  const { parts: context, storage, credentials, cells } = options;
+  const { parts: context, storage, credentials, cells, otherCells } = options;
   const { config, logger, readiness, clock, platform } = context;
   const callers = callersOf(config, credentials, logger);
   const serves = (accessKeyId?: string): boolean => cells.isHere(callers.accountOf(accessKeyId));
   const forMembers: MemberHandlers = { callerOf: callers.callerOf };
-  const token = memberToken(credentials.keys);
+  const [token, sharedToken] = [
+    newMemberToken(platform.random),
+    sharedMemberToken(credentials.keys),
+  ];
+  let needsSharedToken = () => false;
+  const peer: ServingPeer = {
+    accepts: (given) =>
+      isSameToken(given, token) || (needsSharedToken() && isSameToken(given, sharedToken)),
+    name: undefined,
+    isReady: () => readiness.isReady,
+  };
   let moves: Moves | undefined;
   const routes = [
-    ...(storage.cluster ? memberRoutes(forMembers, token) : []),
-    ...(config.cell === undefined
-      ? []
-      : [cellRoute(() => moves?.service, cellToken(credentials.keys))]),
+    ...(storage.cluster ? memberRoutes(forMembers, peer) : []),
+    ...(otherCells ? [cellRoute(() => moves?.service, otherCells.secrets)] : []),
   ];
   const listener = await options.listen({ callers, cells, serves, memberRoutes: routes });
   const { url, auditLog } = listener;
+  peer.name = config.cluster && memberOf(config.cluster, url).name;
 
   const backup = new ServerBackup(context, storage);
   const metrics = diskMetrics(context.registry, () => backup.status);
   if (!config.inMemory && !config.cluster && !config.backup) metrics.withoutBackup.set(1);
   const disk = await watchDisk(context, storage.spillDir, metrics);
-  const self = { url, token, disk, storeRule: callers.storeRule, ...localHandlers(forMembers) };
+  const self = {
+    url,
+    token,
+    sharedToken,
+    disk,
+    storeRule: callers.storeRule,
+    ...localHandlers(forMembers),
+  };
   const stores = await openStores(context, storage, self);
   const { catalog, magnetic, rows } = stores;
+  ({ needsSharedToken } = rows);
+  readiness.require(rows.problem);
   cells.follow(catalog);
   const keys = credentials.keys.filter((key) => serves(key.accessKeyId));
   await catalog.migrateSharedDatabases(keys.map((key) => callers.accountOf(key.accessKeyId)));
@@ -153,7 +178,7 @@ export async function startMember<L extends Listener>(
   // Each of these calls only those before it.
   const { creatorOf } = callers;
   const engine = newQueryEngine(context, stores, reading);
-  const forWriting = { ...stores, ...reading, callers, engine, disk };
+  const forWriting = { ...stores, ...reading, callers, engine, disk, cells };
   const writing = openWriting(context, storage, forWriting, supervisor);
   const changes = newChanges(context, stores, writing, { engine, creatorOf });
   const local = createQueryService({
@@ -165,7 +190,8 @@ export async function startMember<L extends Listener>(
     backups: (caller) => backup.reportsFor(caller),
   });
   const queries = forwardingQueryService(local, rows.peers, config.region);
-  const isHere = (accountId: string) => cells.isHere(accountId);
+  const isHere = (accountId: string) =>
+    cells.isHere(accountId) && cells.objectionTo(accountId) === undefined;
   const forJobs = { stores, writing, changes, queries, creatorOf, isHere };
   const jobs = await openJobs(context, forJobs, supervisor);
   // It stops before the jobs, so that they do not wait for a long rollback.
@@ -181,13 +207,16 @@ export async function startMember<L extends Listener>(
   await warm;
   // Statements run from here on, and this thread matches their patterns against series indexes.
   boundBacktracking();
-  await supervisor.start();
-  await backup.start({ ...stores, metrics: metrics.backup, disk });
   const accountOf = (accessKeyId: string): string => callers.accountOf(accessKeyId);
   if (config.cell !== undefined || catalog.state.placements.size > 0) {
-    moves = startMoves(context, storage, stores, { cells, accountOf, callCell: options.callCell });
+    const { callCell } = otherCells ?? {};
+    moves = startMoves(context, storage, stores, { cells, accountOf, callCell });
     supervisor.add('work', 'moves', { stop: () => moves?.stop() });
+    // Nothing may run for an account before the other cells have had their say about it.
+    await moves.compared;
   }
+  await supervisor.start();
+  await backup.start({ ...stores, metrics: metrics.backup, disk });
 
   const forOperations = { auditLog, queries, cells, clock };
   const operations = makeOperations({ ...stores, ...writing, ...jobs, ...rows, ...forOperations });

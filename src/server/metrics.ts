@@ -2,6 +2,7 @@
 import { Counter, Gauge } from 'prom-client';
 import type { BackupMetrics, BackupStatus } from '../backup/api.ts';
 import type { Catalog } from '../catalog/api.ts';
+import type { CellDirectory } from '../cells/api.ts';
 import type { DiskMetrics } from '../host/files/disk-space.ts';
 import type { MemoryBudget } from '../host/memory/memory-budget.ts';
 import { CACHES, CacheCounts, type CacheEvent } from '../host/metrics/cache-counts.ts';
@@ -167,11 +168,36 @@ function cacheCounter(registry: Registry, event: CacheEvent, help: string): void
   });
 }
 
+export function cellMetrics(registry: Registry, cells: CellDirectory): void {
+  new Gauge({
+    name: 'tessera_cell_account_disputed',
+    help: '1 for each account that this cell answers with a 503, because another cell contradicts it.',
+    labelNames: ['account'],
+    registers: [registry],
+    collect() {
+      this.reset();
+      for (const [account] of cells.objections) this.set({ account }, 1);
+    },
+  });
+  new Gauge({
+    name: 'tessera_cell_secret_refused',
+    help: '1 for each other cell that accepts none of the secrets of this one.',
+    labelNames: ['cell'],
+    registers: [registry],
+    collect() {
+      this.reset();
+      for (const cell of cells.others.refusing) this.set({ cell }, 1);
+    },
+  });
+}
+
 /** What a member knows of its cluster, read when metrics are requested. */
 export interface ClusterUsage {
   readonly clockAheadMs: number;
   /** Live members by zone; 0 for a zone whose members have stopped sending heartbeats. */
   readonly members: ReadonlyMap<string, number>;
+  /** The live members that cannot reach this one. */
+  readonly missedBy: readonly string[];
   /** Live members that are meant for ingestion and for queries. */
   readonly membersByRole: ReadonlyMap<string, number>;
   readonly isRoleSuspended: boolean;
@@ -246,6 +272,12 @@ function labelledMetrics(registry: Registry, usage: () => ClusterUsage): void {
         () => usage().members,
       ],
       [
+        'link_broken',
+        'member',
+        '1 for each live member that cannot reach this one, through NATS or at its port.',
+        () => new Map(usage().missedBy.map((member) => [member, 1])),
+      ],
+      [
         'role_members',
         'role',
         'Live members for ingest and for query, as seen by this member. The role all counts for both.',
@@ -284,6 +316,7 @@ function labelledMetrics(registry: Registry, usage: () => ClusterUsage): void {
       labelNames: [label],
       registers: [registry],
       collect() {
+        this.reset();
         for (const [text, value] of values()) this.set({ [label]: text }, value);
       },
     });

@@ -24,7 +24,10 @@ import type { Buckets } from '../substrate/buckets/api.ts';
 import type { Receiver } from '../substrate/notifications/api.ts';
 
 /** The free space of the disk that holds the data directory, as last measured. */
-export type DiskUsage = Pick<DiskSpace, 'isShort' | 'isLow' | 'spillLimit' | 'sealingLimit'>;
+export type DiskUsage = Pick<
+  DiskSpace,
+  'isShort' | 'isLow' | 'spillLimit' | 'sealingLimit' | 'totalBytes' | 'shareWith'
+>;
 
 /** The pool that executes queries and decodes objects. */
 export type QueryWorkers = Pick<WorkerPool, keyof WorkerPool>;

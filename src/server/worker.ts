@@ -13,6 +13,7 @@ import { SerialQueue } from '../base/concurrency/serial-queue.ts';
 import { STRAY_COPIES_MS_MAX } from '../base/limits/cluster.ts';
 import { announceWorker } from '../cluster/api.ts';
 import { BackgroundTask } from '../host/background-task.ts';
+import { diskCacheBytes } from '../host/config/config.ts';
 import { MagneticStore, magneticMetrics } from '../magnetic/api.ts';
 import { serveCompaction } from '../maintenance/api.ts';
 import { createMemoryStore } from '../memory/api.ts';
@@ -36,26 +37,35 @@ export interface Worker {
   stop(drain: () => Promise<void>): Promise<void>;
 }
 
-/** Sets the handlers of the listener at `url`, and then announces the worker. */
+interface WorkerListener {
+  readonly handlers: WorkerHandlers;
+  readonly url: string;
+  /** The token that its routes accept. */
+  readonly token: string;
+}
+
+/** Sets the handlers of the listener, and then announces the worker. */
 export async function openWorker(
   deps: WorkerDeps,
   storage: Storage,
-  { handlers, url }: { readonly handlers: WorkerHandlers; readonly url: string },
+  { handlers, url, token }: WorkerListener,
 ): Promise<Worker> {
   const { config, logger, registry, platform } = deps;
   const { clock, timers } = platform;
+  const { spillDir } = storage;
+  const disk = await watchDisk(deps, spillDir);
   const magnetic = await MagneticStore.open({
     ...platform,
     objects: storage.objects,
     directory: storage.magneticDir,
-    fileBytesMax: config.objectFilesBytesMax,
+    fileBytesMax: diskCacheBytes(config, disk.totalBytes),
     metrics: magneticMetrics(registry, () => ({ objects: 0, bytes: 0 })),
     logger,
   });
+  if (magnetic.diskCache) await disk.shareWith(magnetic.diskCache);
   // This store only backs the caches, and the hot rows that come with a subplan.
   const memory = createMemoryStore({ memoryLimitBytes: 0, registry });
-  const { spillDir } = storage;
-  const queryDeps = { ...deps, memory, magnetic, spillDir, disk: await watchDisk(deps, spillDir) };
+  const queryDeps = { ...deps, memory, magnetic, spillDir, disk };
   const workerPool = openWorkerPool(queryDeps);
   const objectCache = openObjectCache(queryDeps, workerPool);
   await workerPool.started();
@@ -72,7 +82,8 @@ export async function openWorker(
     });
   };
   const { bus } = assertDefined(storage.cluster, 'a cluster');
-  const leave = announceWorker({ bus, timers }, memberOf(config.cluster!, url), objectCache);
+  const self = { ...memberOf(config.cluster!, url), token };
+  const leave = announceWorker({ bus, timers }, self, objectCache);
   const sweeper = new BackgroundTask({
     timers,
     intervalMs: STRAY_COPIES_MS_MAX,

@@ -24,6 +24,7 @@ export {
   UNSPLIT,
 } from './series-facts.ts';
 export { allShards, type EarlierShards, FIRST_SHARD, type ShardLayout, shardOf } from './shard.ts';
+export { earliestEndOf } from './stripes.ts';
 export {
   type Axis,
   type Cut,

@@ -10,6 +10,7 @@ import { assert, assertDefined } from '../base/assert.ts';
 import type { GenerationId, TableId, TileId } from '../base/brand.ts';
 import { PersistentMap } from '../base/collections/persistent-map.ts';
 import { isOffloadable, type Manifest, ManifestsNeeded } from './manifest.ts';
+import { type StripesEnd, stripesBeside, withStripesEnded } from './stripes.ts';
 import {
   generationsOf,
   overlap,
@@ -314,6 +315,24 @@ export class TileIndex {
       below,
       ...above,
     ]);
+  }
+
+  withStripesEnded(change: StripesEnd): TileIndex {
+    const before = change.tiles.map((id) => this.#known(id));
+    const { table } = assertDefined(before[0], 'a stripe');
+    const { tree, tiles } = withStripesEnded(this.#treeOf({ table }), before, change);
+    const trees = this.#trees.with(table, tree);
+    return this.#changed(trees, { tiles: before, manifests: [] }, { tiles, manifests: [] });
+  }
+
+  /** See stripesBeside(). */
+  stripesBeside(tile: Tile): readonly (Tile | undefined)[] {
+    return stripesBeside(this.#treeOf(tile), tile);
+  }
+
+  /** Returns the next tile in space, if the union of both is a rectangle of the tree. */
+  beside(tile: Tile): Tile | undefined {
+    return neighbourAbove(this.#treeOf(tile), tile, 'space')?.high;
   }
 
   withDivided(change: TileDivided): TileIndex {

@@ -258,7 +258,7 @@ export function mergeNeighbours(neighbours: Neighbours, union: Tile): TileTree {
 }
 
 /** Returns the forks from the root to the leaf of the tile. */
-function pathTo(tree: TileTree, tile: Tile): readonly TileFork[] {
+export function pathTo(tree: TileTree, tile: Tile): readonly TileFork[] {
   const path: TileFork[] = [];
   let node = tree;
   while (node.kind === 'fork') {
@@ -271,7 +271,7 @@ function pathTo(tree: TileTree, tile: Tile): readonly TileFork[] {
 }
 
 /** Copies the forks of `path`, which leads to the tile, and attaches `part` at its end. */
-function grafted(
+export function grafted(
   path: readonly TileFork[],
   tile: Pick<Tile, 'rectangle'>,
   part: TileTree,

@@ -19,6 +19,7 @@ const NOT_RUN: Readonly<Record<string, string>> = {
   'npx tessera import prometheus': 'needs Prometheus; test/clients/prometheus.test.ts has one',
   'npx tessera cluster dev': 'needs nats-server; test/cluster/dev.test.ts runs it',
   'npx tessera cluster add-shards': 'needs a cluster; test/cluster/roles.test.ts has one',
+  'npx tessera cluster forget': 'needs a cluster; test/cluster/runbooks.test.ts has one',
   'export NATS_ZONE': 'is for a machine in each of three zones; test/cluster has them on one',
   'npx tessera serve --host 10.0.': 'is for a machine of that address, in a cluster',
   'npx tessera serve --role': 'is for a machine of that address, in a cluster',

@@ -15,6 +15,17 @@ function isLoopback(host) {
   return ['localhost', '::1', '::'].includes(address);
 }
 
+/**
+ * Whether the host is one of test/support/faults/hosts.ts, and this process runs on another of them.
+ * Those are network namespaces without a route to any other machine, and the variable names one.
+ */
+function isOwnHost(host) {
+  const namespace = process.env.TEST_OWN_NETWORK;
+  if (!namespace || !net.isIPv4(host) || !host.startsWith('10.0.')) return false;
+  // biome-ignore lint/style/useNodejsImportProtocol: as above.
+  return require('fs').readlinkSync('/proc/self/ns/net') === namespace;
+}
+
 /** Returns the host in any form of the arguments of `Socket.connect`; none for a Unix socket. */
 function hostOf(args) {
   const [first, second] = Array.isArray(args[0]) ? args[0] : args;
@@ -26,7 +37,7 @@ function guard(prototype) {
   const { connect } = prototype;
   prototype.connect = function connectToLoopback(...args) {
     const host = hostOf(args);
-    if (!host || isLoopback(host)) return connect.apply(this, args);
+    if (!host || isLoopback(host) || isOwnHost(host)) return connect.apply(this, args);
     const error = new Error(`tests connect only to loopback addresses, not to ${host}`);
     // Writes are buffered meanwhile, as they are during a real attempt.
     this.connecting = true;

@@ -11,6 +11,10 @@ import { hasReleasedCommit } from '../support/servers/previous-release.ts';
 
 const runs = (program: string, ...args: readonly string[]) => spawnSync(program, args).status === 0;
 
+const NETWORK_TRIAL =
+  'ip link add br0 type bridge && ip link add eth0 type veth peer name eth1 && ' +
+  'ip rule add ipproto tcp dport 1 lookup 9 && nsenter --net --target $$ true';
+
 const REQUIREMENTS = {
   linux: ['Linux', () => process.platform === 'linux'],
   'util-linux': [
@@ -30,6 +34,10 @@ const REQUIREMENTS = {
   mounts: [
     'permission to mount file systems on loop devices',
     () => runs('unshare', '--mount', 'true') && runs('losetup', '--find'),
+  ],
+  namespaces: [
+    'permission to create network namespaces, with bridges and routing rules',
+    () => runs('unshare', '--net', 'sh', '-c', NETWORK_TRIAL),
   ],
   cgroups: ['permission to create a memory cgroup', canLimitMemory],
 } as const satisfies Record<string, readonly [description: string, isMet: () => boolean]>;

@@ -331,6 +331,40 @@ const CLUSTER_RULES: readonly Rule[] = [
         ]),
   },
   {
+    name: 'link-broken',
+    runbook: 'link-broken',
+    find: (values) =>
+      values
+        .labelled('tessera_cluster_link_broken', 'member', (broken) => broken === 1)
+        .map((member) => [
+          `The member ${member} is running, but cannot reach this one.`,
+          "Check the network between them, and this member's --member-url and certificate.",
+        ]),
+  },
+  {
+    name: 'cells-disagree',
+    runbook: 'cells-disagree',
+    isShared: true,
+    find: (values) =>
+      values
+        .labelled('tessera_cell_account_disputed', 'account', (disputed) => disputed === 1)
+        .map((account) => [
+          `The cells disagree about account ${account}, so this one answers it with 503.`,
+          '`tessera cells list` shows what each has, and what to do.',
+        ]),
+  },
+  {
+    name: 'cell-secret-refused',
+    runbook: 'cells-disagree',
+    find: (values) =>
+      values
+        .labelled('tessera_cell_secret_refused', 'cell', (refused) => refused === 1)
+        .map((cell) => [
+          `The cell ${cell} refuses the requests of this one.`,
+          'Give both credentials files a common entry in cellSecrets.',
+        ]),
+  },
+  {
     name: 'role-out',
     runbook: 'role-out',
     isShared: true,

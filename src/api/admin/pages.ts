@@ -88,8 +88,7 @@ type Phase =
  *   starting ──► ready ──► draining
  */
 export class Readiness {
-  /** Why traffic should be routed elsewhere although the process can still serve it. */
-  problem: string | undefined;
+  readonly #checks: (() => string | undefined)[] = [];
   #phase: Phase = { kind: 'starting', step: { step: 'starting' } };
   readonly #begin: (() => () => void)[] = [];
   #end: readonly (() => void)[] = [];
@@ -112,6 +111,20 @@ export class Readiness {
   /** Calls `begin` when the process becomes ready, and the function it returns on drain. */
   whileReady(begin: () => () => void): void {
     this.#begin.push(begin);
+  }
+
+  /** Adds a check, which returns why the process cannot serve now, or else undefined. */
+  require(check: () => string | undefined): void {
+    this.#checks.push(check);
+  }
+
+  /** Why requests should go to other processes, although this one has started. */
+  get problem(): string | undefined {
+    return this.#checks.map((check) => check()).find((problem) => problem !== undefined);
+  }
+
+  get isReady(): boolean {
+    return this.#phase.kind === 'ready' && this.problem === undefined;
   }
 
   get phase(): Phase {

@@ -4,18 +4,18 @@
  *
  * A cell that has never had the account answers Timestream calls itself, with the error that makes
  * an SDK repeat its discovery.
+ *
+ * A forwarded request may take long, so its cell is probed meanwhile, and given up if it is silent.
  */
 import { ServiceError } from '../../base/errors.ts';
-import { CELL_HOPS_MAX, SWITCH_WAIT_MS_MAX } from '../../base/limits/cells.ts';
-import {
-  CELL_PATH,
-  type Cell,
-  type CellDirectory,
-  strandedText,
-  type UserKeys,
-} from '../../cells/api.ts';
+import { CELL_HOPS_MAX, CELL_PROBE_MS_MAX, SWITCH_WAIT_MS_MAX } from '../../base/limits/cells.ts';
+import { PROBE_INTERVAL_MS } from '../../base/limits/cluster.ts';
+import { CELL_PATH, type Cell, type CellDirectory, type UserKeys } from '../../cells/api.ts';
+import { MEMBER_PROBE_PATH } from '../../cluster/api.ts';
 import { GENERATED_KEY_PREFIX } from '../../host/credentials.ts';
+import { httpPost } from '../../host/network/http-post.ts';
 import type { Outgoing } from '../../host/network/outgoing.ts';
+import { Probes } from '../../host/network/probes.ts';
 import type { Timers } from '../../host/timers.ts';
 import type { RequestHead } from '../../http/buffered-route.ts';
 import type { Exchange } from '../../http/exchange.ts';
@@ -44,9 +44,23 @@ const POLL_MS = 20;
 
 export class CellForwarder {
   readonly #options: CellForwarderOptions;
+  /** The requests that are being forwarded, each with the origin of its cell. */
+  readonly #forwarded = new Set<{ readonly origin: string }>();
+  readonly #probes: Probes;
 
   constructor(options: CellForwarderOptions) {
     this.#options = options;
+    const post = httpPost(options.outgoing);
+    this.#probes = new Probes({
+      timers: options.timers,
+      timeoutMs: CELL_PROBE_MS_MAX,
+      targets: () => [...this.#forwarded].map(({ origin }) => origin),
+      // Any answer will do, and every release refuses this request at once.
+      send: (origin, signal) =>
+        post(`${origin}${MEMBER_PROBE_PATH}`, new Uint8Array(0), signal, { use: 'probe' }).then(
+          () => 'ready',
+        ),
+    });
   }
 
   /** Sends what names no account, such as the pages of the console, to the default cell. */
@@ -88,8 +102,8 @@ export class CellForwarder {
     const known = accountOf(key);
     const account = known ?? (await userKeys.accountOf(key));
     if (account === undefined) return undefined;
-    const holder = cells.strandedIn(account);
-    if (holder !== undefined) throw unavailable(strandedText(account, holder, cells.localCell!));
+    const objection = cells.objectionTo(account);
+    if (objection !== undefined) throw unavailable(objection);
     const target = targetOf(request);
     if (known !== undefined && target !== undefined && cells.placementOf(account) === undefined) {
       if (cells.localCell !== undefined || target.endsWith('.DescribeEndpoints')) return undefined;
@@ -113,7 +127,7 @@ export class CellForwarder {
   }
 
   async #forward(exchange: Exchange, { name, addresses }: Cell): Promise<undefined> {
-    const { cells, outgoing } = this.#options;
+    const { cells, outgoing, timers } = this.#options;
     const { request } = exchange;
     const url = addresses?.[workloadOf(request) === 'query' ? 'query' : 'ingest'];
     if (url === undefined || viaOf(request).length >= CELL_HOPS_MAX)
@@ -127,11 +141,19 @@ export class CellForwarder {
     });
     const cancellation = exchange.newCancellation();
     cancellation.signal.addEventListener('abort', hangUp, { once: true });
+    const forwarded = { origin: url.origin };
+    this.#forwarded.add(forwarded);
+    // A cell that shuts down closes its port, but still completes its responses.
+    const stopWatching = timers.every(PROBE_INTERVAL_MS, () => {
+      if (this.#probes.isSilent(url.origin)) hangUp();
+    });
     try {
       const proxied = await outcome;
       if (typeof proxied === 'string') throw unavailable(`The cell ${name} does not answer.`);
       await relayResponse(proxied, exchange, cancellation.signal);
     } finally {
+      stopWatching();
+      this.#forwarded.delete(forwarded);
       cancellation.end();
       request.unpipe().resume();
     }

@@ -1,21 +1,20 @@
 /** Serves the CellApi (cells/cell-api.ts). Errors are plain text, for the operator. */
 import { ServiceError } from '../../base/errors.ts';
-import { CELL_PATH, CELL_TOKEN_HEADER, type CellApi } from '../../cells/api.ts';
-import { isMemberToken } from '../../cluster/api.ts';
+import { CELL_PATH, type CellApi, type CellSecrets } from '../../cells/api.ts';
 import type { BufferedRoute, HttpPage } from '../../http/buffered-route.ts';
 import { BucketError } from '../../substrate/buckets/api.ts';
 
 const LINE_FEED = 0x0a;
 
 /** `service` returns undefined while the member is starting. */
-export function cellRoute(service: () => CellApi | undefined, token: string): BufferedRoute {
+export function cellRoute(service: () => CellApi | undefined, secrets: CellSecrets): BufferedRoute {
   return {
     method: 'POST',
     path: `${CELL_PATH}{step}`,
     admit: ({ headers }) =>
-      isMemberToken(headers[CELL_TOKEN_HEADER], token)
+      secrets.accepts(headers)
         ? undefined
-        : text(403, 'the cell was started with another credentials file'),
+        : text(403, 'the cell has another credentials file, with none of these cellSecrets'),
     async handle(body, { url = '' }) {
       const [api, step] = [service(), url.slice(CELL_PATH.length) as keyof CellApi];
       if (api === undefined) return text(503, 'the cell is starting');

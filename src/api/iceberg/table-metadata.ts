@@ -19,7 +19,9 @@ export interface IcebergSnapshot {
   /** The snapshot's time by the data clock. */
   readonly atMs: number;
   /** The table's entry at that time. */
-  readonly table: Pick<TableEntry, 'id' | 'account' | 'createdMs' | 'comment'>;
+  readonly table: Pick<TableEntry, 'id' | 'account' | 'createdMs' | 'comment'> & {
+    readonly identity: string;
+  };
   readonly period: Period;
   readonly schema: IcebergSchema;
   /** The location of the metadata in which this snapshot is the current one. */
@@ -77,9 +79,9 @@ function snapshotJson({ id, datedMs, manifestList, summary, schema }: IcebergSna
 }
 
 /** Returns an id that is stable for the lifetime of a table. */
-function uuidOf({ table: { id, account, createdMs }, period }: IcebergSnapshot): string {
+function uuidOf({ table, period }: IcebergSnapshot): string {
   const digits = createHash('sha256')
-    .update(`${account}/${id}/${createdMs}${period.suffix}`)
+    .update(`${table.identity}/${table.createdMs}${period.suffix}`)
     .digest('hex');
   const parts = [digits.slice(0, 8), digits.slice(8, 12), `8${digits.slice(13, 16)}`];
   return [...parts, `8${digits.slice(17, 20)}`, digits.slice(20, 32)].join('-');

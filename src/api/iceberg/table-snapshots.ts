@@ -17,7 +17,7 @@ import {
   SNAPSHOT_TTL_MS,
   SNAPSHOT_WAIT_MS_MAX,
 } from '../../base/limits/requests.ts';
-import { sourceIdOf, type TableEntry } from '../../catalog/api.ts';
+import { identityOf, sourceIdOf, type TableEntry } from '../../catalog/api.ts';
 import type { Clock } from '../../host/clock.ts';
 import { type Timers, within } from '../../host/timers.ts';
 import { fieldsOf, type IcebergSchema, nextSchema } from './iceberg-schema.ts';
@@ -190,7 +190,7 @@ export class TableSnapshots {
       id,
       datedMs: id - SNAPSHOT_DATED_BACK_MS,
       atMs: taken.atMs,
-      table: { id: table.id, account, createdMs, comment },
+      table: { id: table.id, account, createdMs, comment, identity: identityOf(taken.table) },
       period,
       schema,
       // The name of the list is random, so other members and later processes never use it.

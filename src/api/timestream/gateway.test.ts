@@ -33,7 +33,7 @@ function newCluster(...outcomes: readonly Behaviour[]) {
 
 async function withRoles(roles: readonly MemberRole[], outcomes: readonly Behaviour[]) {
   const deps = { bus: new InProcessBus(systemTimers), clock: systemClock, timers: systemTimers };
-  const choice = new MemberChoice({ ...deps, zone: 'a' });
+  const choice = new MemberChoice({ post: expect.unreachable, ...deps, zone: 'a' });
   cleanups.push(() => choice.stop());
   const asked: string[] = [];
   const members = new Map<string, Members>();

@@ -25,8 +25,12 @@
 
 import { LRUCache } from 'lru-cache';
 import { ServiceError } from '../../base/errors.ts';
-import { GATEWAY_BREAKS_MAX, SHARD_WATCH_MS } from '../../base/limits/cluster.ts';
-import { QUERY_RETURN_MS_MAX } from '../../base/limits/query.ts';
+import {
+  FORWARDED_CALL_MS_MAX,
+  GATEWAY_BREAKS_MAX,
+  SHARD_WATCH_MS,
+} from '../../base/limits/cluster.ts';
+import { QUERY_DURATION_MS_MAX, QUERY_RETURN_MS_MAX } from '../../base/limits/query.ts';
 import {
   REMOTE_WRITE_BODY_BYTES_MAX,
   REQUEST_BODY_BYTES_MAX,
@@ -53,7 +57,7 @@ import { RESULTS_PATH } from '../results/result-request.ts';
 import { relayResponse } from '../results/streamed-response.ts';
 import { isIdempotent } from './idempotency.ts';
 import { namedTableOf } from './named-table.ts';
-import { isLineProtocol, workloadOf } from './workload.ts';
+import { isLineProtocol, isMetricsWrite, workloadOf } from './workload.ts';
 
 export interface GatewayOptions {
   readonly members: MemberChoice;
@@ -241,7 +245,10 @@ export class Gateway implements RouteHandler {
     };
     // A silent member may just be busy, so keep waiting if the request cannot be retried.
     const end = members.begin(member, isRetryable ? giveUp : () => {});
-    const cancel = isRetryable ? () => {} : timers.after(WRITE_RESPONSE_MS_MAX, giveUp);
+    const cancel = timers.after(
+      isRetryable ? deadlineMsOf(request) : WRITE_RESPONSE_MS_MAX,
+      giveUp,
+    );
     const onAbort = outlivesClient(call) ? hangUpOnceSent : hangUp;
     if (signal.aborted) onAbort();
     signal.addEventListener('abort', onAbort, { once: true });
@@ -255,6 +262,16 @@ export class Gateway implements RouteHandler {
     if (!signal.aborted) metrics.requested.inc({ outcome: nameOf(result) });
     return result;
   }
+}
+
+/**
+ * Returns how long a member that answers its probes may take to respond. The connection of one
+ * request can fail while all others work. Other queries than Query calls respond only at their end.
+ */
+function deadlineMsOf(request: HttpRequest): number {
+  const isCall = /\.(WriteRecords|Query)$/.test(String(request.headers['x-amz-target']));
+  const isBrief = isCall || isLineProtocol(request) || isMetricsWrite(request);
+  return FORWARDED_CALL_MS_MAX + (isBrief ? 0 : QUERY_DURATION_MS_MAX);
 }
 
 /** Whether the request is delivered even if its client has disconnected. */

@@ -1,7 +1,7 @@
 /**
  * Routes for other cluster members (cluster/peers.ts, cluster/cluster-readers.ts). They receive
  * rows for locally owned shards, calls about local queries, and fragments of remote queries. Every
- * request must carry the member token.
+ * request but a probe must carry this process's token (cluster/member-token.ts).
  */
 import type { CallerOf } from '../../access/api.ts';
 import type { ShardId, TableId } from '../../base/brand.ts';
@@ -13,11 +13,11 @@ import {
   COMMON_ROWS_VERSION,
   encodeOutcomes,
   ForwardedBatches,
-  isMemberToken,
   MEMBER_BATCH_PATH,
   MEMBER_CALL_PATH,
   MEMBER_COMPACTION_PATH,
   MEMBER_FRAGMENTS_PATH,
+  MEMBER_PROBE_PATH,
   MEMBER_ROWS_PATH,
   MEMBER_TOKEN_HEADER,
   MEMBER_WRITE_PATH,
@@ -26,7 +26,9 @@ import {
   readSettings,
   serveCommonRequest,
   serveFragments,
+  TOKEN_REFUSAL,
 } from '../../cluster/api.ts';
+import type { ProbeOutcome } from '../../host/network/probes.ts';
 import type { BufferedRoute, HttpPage, RequestHead } from '../../http/buffered-route.ts';
 import { errorResponse, unknownOperation } from '../../http/respond.ts';
 import type { Ingest, RecordBatch } from '../../ingest/api.ts';
@@ -43,29 +45,42 @@ export interface MemberHandlers {
   readFragments?: ReadFragments;
 }
 
+/** What the routes need to know about the process that serves them. */
+export interface ServingPeer {
+  /** Whether a request with this token comes from a process of the cluster. */
+  accepts(token: string | undefined): boolean;
+  /** The name in its heartbeats, once it is known. */
+  name: string | undefined;
+  isReady(): boolean;
+}
+
 const JSON_TYPE = 'application/json';
 const BYTES_TYPE = 'application/octet-stream';
 
-export function memberRoutes(handlers: MemberHandlers, token: string): readonly BufferedRoute[] {
+export function memberRoutes(
+  handlers: MemberHandlers,
+  self: ServingPeer,
+): readonly BufferedRoute[] {
   const batches = new ForwardedBatches();
   const decoder = new WriteRecordsDecoder({ allowsEmptyStrings: true });
   return [
-    fragmentsRoute(handlers, token),
-    route(token, MEMBER_ROWS_PATH, async (body, { query }, signal) => {
+    probeRoute(self),
+    fragmentsRoute(handlers, self),
+    route(self, MEMBER_ROWS_PATH, async (body, { query }, signal) => {
       checkVersion(query.get('version'), COMMON_ROWS_VERSION);
       const reading = serveCommonRequest(body, signal(), opened(handlers.readFragments));
       return await readPage(reading, signal());
     }),
     {
-      ...route(token, MEMBER_BATCH_PATH, async (body, { query }) =>
+      ...route(self, MEMBER_BATCH_PATH, async (body, { query }) =>
         page(encodeOutcomes(await write(handlers, batches.decode(body), query)), BYTES_TYPE),
       ),
       bodyBytesMax: LOG_ENTRY_BYTES_MAX,
     },
-    route(token, MEMBER_WRITE_PATH, async (body, { query }) =>
+    route(self, MEMBER_WRITE_PATH, async (body, { query }) =>
       page(outcomesToJson(await write(handlers, mergeRecords(decoder.decode(body), 0), query))),
     ),
-    route(token, MEMBER_CALL_PATH, async (body, head, signal) =>
+    route(self, MEMBER_CALL_PATH, async (body, head, signal) =>
       page(await call(handlers, body, { ...head, signal })),
     ),
   ];
@@ -85,22 +100,38 @@ export interface WorkerHandlers extends Pick<MemberHandlers, 'readFragments'> {
 }
 
 /** The only routes that a worker has (cluster/cluster-readers.ts). */
-export function workerRoutes(handlers: WorkerHandlers, token: string): readonly BufferedRoute[] {
-  const compaction = route(token, MEMBER_COMPACTION_PATH, async (body, { query }, signal) => {
+export function workerRoutes(
+  handlers: WorkerHandlers,
+  self: ServingPeer,
+): readonly BufferedRoute[] {
+  const compaction = route(self, MEMBER_COMPACTION_PATH, async (body, { query }, signal) => {
     checkVersion(query.get('format'), String(FRAGMENT_FORMAT));
     return await readPage(opened(handlers.compact)(body, signal()), signal());
   });
   // Besides the rows of a load, a request has the entries of the objects that they overlap.
   const bodyBytesMax = 2 * REMOTE_LOAD_BYTES_MAX;
-  return [fragmentsRoute(handlers, token), { ...compaction, bodyBytesMax }];
+  return [probeRoute(self), fragmentsRoute(handlers, self), { ...compaction, bodyBytesMax }];
 }
 
-function fragmentsRoute(handlers: WorkerHandlers, token: string): BufferedRoute {
+/** It needs no token, because a gateway that has lost NATS knows only outdated ones. */
+function probeRoute(self: ServingPeer): BufferedRoute {
+  const outcomeFor = (name: string | null): ProbeOutcome => {
+    if (name !== self.name) return 'unreachable';
+    return self.isReady() ? 'ready' : 'unready';
+  };
+  return {
+    method: 'POST',
+    path: MEMBER_PROBE_PATH,
+    handle: (_, { query }) => page(outcomeFor(query.get('name')), 'text/plain'),
+  };
+}
+
+function fragmentsRoute(handlers: WorkerHandlers, self: ServingPeer): BufferedRoute {
   const read: BufferedRoute['handle'] = async (body, { query }, signal) => {
     checkVersion(query.get('format'), String(FRAGMENT_FORMAT));
     return await readPage(serveFragments(body, signal(), opened(handlers.readFragments)), signal());
   };
-  return { ...route(token, MEMBER_FRAGMENTS_PATH, read), bodyBytesMax: SENT_ROWS_BYTES_MAX };
+  return { ...route(self, MEMBER_FRAGMENTS_PATH, read), bodyBytesMax: SENT_ROWS_BYTES_MAX };
 }
 
 /** The requester hangs up when its query is cancelled, which is no failure of this process. */
@@ -119,16 +150,15 @@ function checkVersion(form: string | null, known: string): void {
   throw new ServiceError('ServiceUnavailableException', `This process knows form ${known}.`);
 }
 
-function route(token: string, path: string, handle: BufferedRoute['handle']): BufferedRoute {
+function route(self: ServingPeer, path: string, handle: BufferedRoute['handle']): BufferedRoute {
   return {
     method: 'POST',
     path,
     handle,
     admit({ headers }) {
-      if (isMemberToken(headers[MEMBER_TOKEN_HEADER], token)) return undefined;
-      const text =
-        'This is for members only. All processes of a cluster need the same access keys.';
-      return errorPage(new ServiceError('AccessDeniedException', text));
+      if (self.accepts(headers[MEMBER_TOKEN_HEADER])) return undefined;
+      // The sender may have the token of this process's predecessor, and will then try again.
+      return errorPage(new ServiceError('ServiceUnavailableException', TOKEN_REFUSAL));
     },
     formatError: errorPage,
   };

@@ -39,6 +39,8 @@ export interface OperationDeps {
   readonly catalogBarrier: CatalogBarrier | undefined;
   /** Adds shards up to this total; absent for a single server. */
   readonly raiseShardCount?: ((total: number) => Promise<void>) | undefined;
+  /** Resolves with whether the member was known. Absent for a single server. */
+  readonly forgetMember?: ((name: string) => Promise<boolean>) | undefined;
 }
 
 export type Needs<Name extends keyof OperationDeps> = Pick<OperationDeps, Name>;

@@ -19,10 +19,14 @@ export function workloadOf(request: HttpRequest): Workload | undefined {
   if (target !== undefined) return operationOf(String(target))?.workload;
   // Uploads are mostly the files of batch loads, and downloads the results of UNLOAD.
   if (isS3Request(request)) return method === 'GET' || method === 'HEAD' ? 'query' : 'ingest';
-  if (isLineProtocol(request) || METRICS_PATHS.test(url)) return 'ingest';
+  if (isLineProtocol(request) || isMetricsWrite(request)) return 'ingest';
   return QUERY_PATHS.test(url) ? 'query' : undefined;
 }
 
 export function isLineProtocol({ url = '' }: HttpRequest): boolean {
   return LINE_PROTOCOL_PATHS.test(url);
+}
+
+export function isMetricsWrite({ url = '' }: HttpRequest): boolean {
+  return METRICS_PATHS.test(url);
 }

@@ -16,6 +16,7 @@ const MAINTENANCE: ReadonlySet<Operation['kind']> = new Set<Operation['kind']>([
   'tile-cut',
   'tile-sealed',
   'tile-divided',
+  'stripes-ended',
   'tiles-merged',
   'tiles-offloaded',
   'manifest-inlined',

@@ -10,7 +10,9 @@ export const CELL_HOPS_MAX = 8;
 export const KEY_LOOKUP_MS_MIN = 250;
 /** Time within which they have to answer. */
 export const KEY_LOOKUP_MS_MAX = 2000;
-/** Interval at which a cell asks the others which accounts have tables there. */
+/** Time after which a request is given up, if its cell has not answered a probe meanwhile. @public */
+export const CELL_PROBE_MS_MAX = 5000;
+/** Interval at which a cell asks the others what they have of each account. */
 export const OTHER_CELLS_POLL_MS = 2000;
 
 // --- moves ---

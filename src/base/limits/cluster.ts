@@ -23,6 +23,30 @@ export const MEMBER_UPGRADE_MS_MAX = 15 * 60_000;
  * cores is often late, and slow fragments go to a second worker anyway.
  */
 export const WORKER_SILENCE_MS = 5000;
+/**
+ * A member lists the others whose heartbeats it has received within this time. That is less than
+ * the heartbeat timeout, so that a failover need not wait for these lists to change.
+ */
+export const MEMBER_HEARD_MS = MEMBER_SILENCE_MS - 2 * MEMBER_HEARTBEAT_MS;
+/** Interval at which a process probes the ports of others, and a member the metadata log. */
+export const PROBE_INTERVAL_MS = 1000;
+/** Timeout of a probe of a member, which usually takes less than a millisecond. */
+export const PROBE_MS_MAX = 2000;
+/** Time without a response after which a member has lost the metadata log or the object store. */
+export const DEPENDENCY_SILENCE_MS = 3000;
+/** Time for which a partial failure, or its end, must last before shards move because of it. */
+export const FAULT_LASTING_MS = 2000;
+/** Time for which a member stays ready although it cannot reach an owner that others can reach. */
+export const OWNER_UNREACHED_MS_MAX = 8000;
+/** Time for which a shard waits for its assigned owner, before any member with its rows takes it. */
+export const SHARD_ORPHANED_MS_MAX = 4000;
+/** The longest that a member leaves a shard alone after repeated failures. */
+export const TAKEOVER_BACKOFF_MS_MAX = 300_000;
+/**
+ * Time after which a process gives up a write or a Query call that it has forwarded, even though
+ * the member answers its probes. The member would have responded within half of it.
+ */
+export const FORWARDED_CALL_MS_MAX = 60_000;
 /** Interval at which a member checks whether a shard needs an owner. */
 export const SHARD_WATCH_MS = 50;
 /**

@@ -51,6 +51,7 @@ function changedAccounts(
     case 'generation-frozen':
     case 'tile-sealed':
     case 'tile-divided':
+    case 'stripes-ended':
     case 'tiles-merged':
     case 'tiles-offloaded':
     case 'manifest-inlined':

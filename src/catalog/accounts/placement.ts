@@ -6,6 +6,10 @@
  *
  * The step to `left` commits the move. Before it, a higher epoch begins another attempt, or
  * abandons the move: the old cell is `serving` again, and the new one has been `left`.
+ *
+ * Both cells remember the epoch of the last *switch*, which is a committed move or a revival. A
+ * cell that was restored from an earlier backup has a lower one than the other
+ * (cells/other-cells.ts).
  */
 import type { TableId } from '../../base/brand.ts';
 import { ServiceError } from '../../base/errors.ts';
@@ -27,6 +31,16 @@ export interface Placement {
   readonly cell: string;
   /** Ascends with every attempt, so that the steps of an earlier one are refused. */
   readonly epoch: number;
+  /** The epoch of the last switch to or from this cell, or 0. Release 0.6.0 does not record it. */
+  readonly switched?: number | undefined;
+  /** When the account was last switched to this cell. */
+  readonly arrivedMs?: number | undefined;
+  /** Present for a copy that a revival has set aside. It may have rows that no other cell has. */
+  readonly hasDiverged?: true | undefined;
+  /** The tables of a copy whose removal has begun. */
+  readonly removing?: readonly TableId[] | undefined;
+  /** Present once their files are gone, and only the logs remain to be truncated. */
+  readonly awaitsErasure?: true | undefined;
   /** When a pause ends by itself, or when a copy that has been left is removed. */
   readonly untilMs?: number | undefined;
   /** The ids that this cell has reserved for the tables of the other one. */
@@ -42,6 +56,24 @@ interface Placed {
 /** Whether the account may be read and changed here. */
 export function isOpenPhase(phase: Phase = 'serving'): boolean {
   return phase === 'serving' || phase === 'leaving' || phase === 'paused';
+}
+
+/** Whether the cell has the valid copy, as far as it knows itself. */
+export function isHolding(phase: Phase | undefined): boolean {
+  return isOpenPhase(phase) || phase === 'fenced';
+}
+
+/** Returns the epoch of the last switch that the placement proves. */
+export function lastSwitchOf(placement: Placement | undefined): number {
+  return placement?.switched ?? (placement?.phase === 'serving' ? placement.epoch : 0);
+}
+
+/**
+ * Returns the switch that the cell which serves the account must know of, before this cell's old
+ * copy may be removed. That of an abandoned move has nothing that the other cell lacks.
+ */
+export function switchNeededToRemove({ switched, epoch, tables }: Placement): number {
+  return tables === undefined ? (switched ?? epoch) : 0;
 }
 
 export function isArriving(phase: Phase | undefined): boolean {

@@ -132,6 +132,7 @@ export const catalogModel: MetadataModel<CatalogState, CatalogRecord> = {
     'changes-staged': 1,
     'imports-recorded': 1,
     'tile-divided': 1,
+    'stripes-ended': 1,
     'tiles-merged': 2,
     'tiles-offloaded': 1,
     'manifest-inlined': 1,

@@ -87,6 +87,8 @@ const FEATURES = {
   'staged-changes': { format: 12 },
   /** A table remembers the files whose rows it has appended. */
   'import-records': { format: 12, refusal: `Imports are recorded ${UNRESTRICTED}` },
+  /** Tiles that were divided in space for their rate of writes are followed by one again. */
+  'ended-stripes': { format: 12, awaitsAllMembers: true },
 } as const satisfies Record<string, Requirement>;
 
 export type Feature = keyof typeof FEATURES;

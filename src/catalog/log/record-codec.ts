@@ -70,6 +70,7 @@ function encodeSingle(operation: SingleOperation): SingleRecord {
     case 'generation-frozen':
     case 'tile-cut':
     case 'tile-divided':
+    case 'stripes-ended':
     case 'tiles-offloaded':
     case 'manifest-inlined':
     case 'manifest-dropped':
@@ -116,6 +117,7 @@ function decodeSingle(record: SingleRecord): SingleOperation {
     case 'generation-frozen':
     case 'tile-cut':
     case 'tile-divided':
+    case 'stripes-ended':
     case 'tiles-offloaded':
     case 'manifest-inlined':
     case 'manifest-dropped':

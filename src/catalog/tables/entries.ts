@@ -81,6 +81,8 @@ export interface TableEntry {
   readonly updatedMs: number;
   readonly tags: Tags;
   readonly comment?: string | undefined;
+  /** Present if it has moved between cells: identityOf() in the cell where it was created. */
+  readonly identity?: string;
   /** When the table was soft-deleted; absent for a live table. It can be restored for a while. */
   readonly droppedMs?: number;
   /** Set until a new table is published (decide-staged-table.ts). It also has `droppedMs` then. */
@@ -102,4 +104,9 @@ export interface TableEntry {
   readonly imports?: readonly ImportRecord[];
   /** Present if the latest mutation undid an import, which may have left columns without values. */
   readonly hasUndoneImport?: true;
+}
+
+/** Returns a text that, with `createdMs`, tells a table from all others, whichever cell has it. */
+export function identityOf(table: Pick<TableEntry, 'account' | 'id' | 'identity'>): string {
+  return table.identity ?? `${table.account}/${table.id}`;
 }

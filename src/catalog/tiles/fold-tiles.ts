@@ -51,6 +51,8 @@ function changed(tiles: TileIndex, operation: TileOperation): TileIndex {
       const cuts = operation.cuts.map((cut) => BigInt(cut) as Nanos);
       return tiles.withDivided({ tile: operation.tile, cuts, above: operation.above });
     }
+    case 'stripes-ended':
+      return tiles.withStripesEnded({ ...operation, at: BigInt(operation.at) as Nanos });
     case 'tiles-merged':
       return assertDefined(tiles.withMerge(operation), 'tiles that can be merged');
     case 'tiles-offloaded':
@@ -83,6 +85,8 @@ function newIds(operation: TileOperation): readonly number[] {
     case 'tile-cut':
     case 'tile-divided':
       return operation.above;
+    case 'stripes-ended':
+      return [operation.above];
     case 'manifest-dropped':
       return [operation.tile];
     case 'generation-frozen':

@@ -60,6 +60,8 @@ export function tilesOf(operation: TableOperation): readonly TileId[] {
     case 'tile-cut':
     case 'tile-divided':
       return [operation.tile];
+    case 'stripes-ended':
+      return operation.tiles;
     case 'tiles-merged':
       return [operation.a, operation.b];
     case 'tiles-offloaded':

@@ -74,7 +74,7 @@ export class AccountCopier {
       else if ('bucket' in copy) this.#userFiles.set(nameOf(copy), copy);
       else this.#objects.add(copy.key);
     }).finally(() => progress.end());
-    return { image: renumbered(image, ids), missed };
+    return { image: renumbered(image, { ...attempt, ids }), missed };
   }
 
   /** Enters the image into the new cell's catalog, and reads it back. */

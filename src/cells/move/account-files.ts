@@ -42,10 +42,9 @@ export class AccountFiles {
       for await (const key of own.keys(bucket, { prefix: '' })) {
         const file = await own.openFile(bucket, key);
         await file?.close();
-        if (file)
-          checkFileCount(
-            files.push({ bucket, key, bytes: file.bytes, etag: file.etag, headers: file.headers }),
-          );
+        if (file === undefined) continue;
+        const { bytes, etag, headers, modifiedMs } = file;
+        checkFileCount(files.push({ bucket, key, bytes, etag, headers, modifiedMs }));
       }
     }
     return { buckets, files };
@@ -125,6 +124,7 @@ export class AccountFiles {
     const own = ownBuckets?.(this.#accountId);
     if (own === undefined)
       return await unfencedBuckets(this.#accountId).putFile(file.bucket, file.key, path);
-    await own.place({ ...(await own.staging.ofFile(path)), etag: file.etag }, file);
+    const staged = { ...(await own.staging.ofFile(path)), etag: file.etag };
+    await own.place(staged, { ...file, originalMs: file.modifiedMs });
   }
 }

@@ -9,6 +9,7 @@ import {
   accountToJson,
   type CatalogState,
   EMPTY_ACCOUNT,
+  identityOf,
   movedViewLinks,
   tablesOfAccount,
   tableToJson,
@@ -71,7 +72,8 @@ export async function imageOf(
     ...state.changes.map((change) => change.purged),
     ...state.erasures.map(({ table }) => table),
   ]);
-  return { definition, tiles, erased: entries.map(({ id }) => id).filter((id) => purged.has(id)) };
+  const erased = entries.map(({ id }) => id).filter((id) => purged.has(id));
+  return { definition, tiles, erased, accountKey: account };
 }
 
 export function checkFileCount(count: number): void {
@@ -114,14 +116,15 @@ export function movedKey(key: string, ids: TableIds): string {
 
 /** Returns the image that the new cell must have. */
 export function renumbered(
-  { definition, tiles, erased }: AccountImage,
-  ids: TableIds,
+  { definition, tiles, erased, accountKey }: AccountImage,
+  { ids, accountId }: { readonly ids: TableIds; readonly accountId: string },
 ): AccountImage {
   const present = new Set(definition.tables.map(({ id }) => id));
   const idOf = (id: TableId) => (present.has(id) ? ids.get(id)! : NO_TABLE);
   const tables = definition.tables.map((table) => ({
     ...table,
     id: idOf(table.id),
+    identity: identityOf({ ...table, account: accountKey ?? accountId }),
     ...movedViewLinks(table, present, idOf),
   }));
   const moved = (json: TileObjectJson): TileObjectJson => {

@@ -12,12 +12,19 @@ import {
   MOVE_ROUNDS_MAX,
   MOVE_WAIT_MS_MAX,
 } from '../../base/limits/cells.ts';
-import { isArriving, isOpenPhase } from '../../catalog/api.ts';
+import { isArriving, isHolding, lastSwitchOf, switchNeededToRemove } from '../../catalog/api.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Timers } from '../../host/timers.ts';
-import { type AccountStatus, type CallCell, CellRefusal, type PlaceRequest } from '../cell-api.ts';
-import { strandedText } from '../stranded-accounts.ts';
+import {
+  type AccountStatus,
+  type CallCell,
+  CellRefusal,
+  type PlaceRequest,
+  UnknownStep,
+} from '../cell-api.ts';
+import { outdatedText, outdates, strandedText } from '../other-cells.ts';
 import { AccountCopier, type CopierOptions } from './account-copier.ts';
+import { isWhole } from './decide-placement.ts';
 
 export interface MoveOptions extends Pick<CopierOptions, 'onCopying'> {
   readonly accountId: string;
@@ -36,6 +43,9 @@ export interface MoveOptions extends Pick<CopierOptions, 'onCopying'> {
 
 type Step = Omit<PlaceRequest, 'accountId'>;
 
+/** A copy that a revival sets aside is kept until an operator removes it. */
+const CENTURY_MS = 100 * 365 * 86_400_000;
+const REVIVAL_PAUSE_MS = 60_000;
 const POLL_MS = 20;
 const RETRY_MS = 1000;
 const NOTABLE_WAIT_MS = 2000;
@@ -81,13 +91,71 @@ export class AccountMove {
 
   /** Has a copy removed that the cell does not serve. */
   async removeFrom(other: string): Promise<void> {
-    const { cell } = await this.#findHolder();
+    const holder = await this.#findHolder();
+    const { cell } = holder;
     if (cell === other) throw new CellRefusal(`${other} serves the account`);
-    const { phase, epoch = 1 } = (await this.#status(other)).placement ?? {};
+    const { placement } = await this.#status(other);
+    if (outdates(placement, holder.placement)) throw this.#disagreement(other, cell);
+    const { phase, epoch = 1 } = placement ?? {};
     if (isArriving(phase))
       throw new CellRefusal(`the account is moving to ${other}; use \`cells move --abandon\``);
     if (phase !== 'removed')
       await this.#place(other, { phase: 'left', cell, epoch, forMs: this.#options.keepMs });
+  }
+
+  /**
+   * Makes the copy in one cell the valid one, after a restore or the loss of a cell. Every other
+   * cell that would serve the account hands it over, and keeps its own copy. Resolves with their
+   * names.
+   */
+  async revive(
+    cell: string,
+    all: readonly string[],
+    isForced: boolean,
+  ): Promise<readonly string[]> {
+    const own = await this.#status(cell);
+    if (!isWhole(own.placement)) throw new CellRefusal(`${cell} has no whole copy of the account`);
+    const others: AccountStatus[] = [];
+    for (const name of all.filter((each) => each !== cell)) {
+      const status = await this.#status(name).catch(({ message }: Error) => {
+        if (!isForced) throw new CellRefusal(`${message}; if ${name} is lost, add --force`);
+      });
+      if (status) others.push(status);
+    }
+    const holders = others.filter(({ cell: name, placement }) =>
+      placement ? isHolding(placement.phase) : name === this.#options.assigned,
+    );
+    const valid = holders.find(
+      (holder) =>
+        ![own, ...others].some(
+          (each) => each !== holder && outdates(each.placement, holder.placement),
+        ),
+    );
+    if (valid !== undefined && !isForced)
+      throw new CellRefusal(
+        `${valid.cell} serves the account, and has what was written since it moved there; ` +
+          `use \`cells move\`, or add --force to go back to the copy in ${cell}`,
+      );
+    const epoch = 1 + Math.max(...[own, ...others].map(({ placement }) => placement?.epoch ?? 0));
+    const setAside = { cell, phase: 'left', forMs: CENTURY_MS, isRevival: true } as const;
+    const newer = others.filter(
+      ({ placement }) =>
+        placement?.phase === 'left' && isWhole(placement) && outdates(placement, own.placement),
+    );
+    for (const { cell: name, placement } of newer)
+      await this.#place(name, { ...setAside, epoch: placement!.epoch });
+    for (const { cell: from } of holders) {
+      await this.#place(from, { cell, epoch, phase: 'leaving' });
+      await this.#pause(from, { cell, epoch }, REVIVAL_PAUSE_MS);
+      await this.#place(from, { ...setAside, epoch });
+    }
+    const from = holders[0]?.cell ?? own.placement?.cell ?? cell;
+    await this.#place(cell, { cell: from, epoch, phase: 'serving', isRevival: true });
+    return [...holders, ...newer].map((each) => each.cell);
+  }
+
+  #disagreement(witness: string, outdated: string): CellRefusal {
+    return new CellRefusal(outdatedText(this.#options.accountId, witness, outdated));
   }
 
   /** Follows the account from cell to cell, and completes a move that has been committed. */
@@ -95,8 +163,8 @@ export class AccountMove {
     let status = await this.#status(this.#options.assigned);
     for (let hops = 0; hops < CELL_HOPS_MAX; hops++) {
       const { cell, placement } = status;
-      if (placement === undefined || isOpenPhase(placement.phase) || placement.phase === 'fenced')
-        return status;
+      if (status.outdatedBy !== undefined) throw this.#disagreement(status.outdatedBy, cell);
+      if (placement === undefined || isHolding(placement.phase)) return status;
       const { epoch, cell: next } = placement;
       if (placement.phase === 'left' && placement.untilMs === undefined) {
         const theirs = (await this.#status(next)).placement?.epoch ?? 0;
@@ -107,7 +175,7 @@ export class AccountMove {
       status = await this.#status(next);
     }
     throw new CellRefusal(
-      'no cell serves the account; one of them may have been restored from an earlier backup',
+      'no cell serves the account; if one was restored from an earlier backup, use `cells revive`',
     );
   }
 
@@ -128,20 +196,16 @@ export class AccountMove {
       await this.#place(from, { cell: to, epoch: epoch + 1, phase: 'serving' });
       throw error;
     });
-    for (
-      let round = 0, tookMs = pauseMsMax;
-      round < MOVE_ROUNDS_MAX && tookMs > pauseMsMax / 4;
-      round++
-    ) {
+    for (let round = 1; ; round++) {
       const startMs = clock.elapsedMs();
       await this.#seal(from);
       await copier.copy();
-      tookMs = clock.elapsedMs() - startMs;
+      const isShort = clock.elapsedMs() - startMs <= pauseMsMax / 4;
+      // What an upload or a statement has added meanwhile is copied before the pause, too.
+      const hasWaited = await this.#untilQuiet(from);
+      if ((isShort && !hasWaited) || round === MOVE_ROUNDS_MAX) break;
     }
-    await this.#place(from, { ...step, phase: 'paused', forMs: pauseMsMax });
-    const pausedMs = clock.elapsedMs();
-    await this.#place(from, { ...step, phase: 'fenced' });
-    await this.#seal(from);
+    const pausedMs = await this.#pause(from, step, pauseMsMax);
     const { image, missed } = await copier.copy();
     if (missed.length > 0) throw new Error(`${from} lacks ${missed[0]}`);
     await copier.install(image);
@@ -150,6 +214,34 @@ export class AccountMove {
     say(
       `verified the copy, and switched after a pause of ${((clock.elapsedMs() - pausedMs) / 1000).toFixed(1)} s`,
     );
+  }
+
+  /**
+   * Waits, without holding the account, for all that would outlast a pause. Says if there was any.
+   */
+  async #untilQuiet(cell: string): Promise<boolean> {
+    const { accountId, cellNamed, pauseMsMax } = this.#options;
+    let hasWaited = false;
+    await this.#waitAt(cell, async () => {
+      const obstacle = await cellNamed(cell)('obstacle', {
+        accountId,
+        forMs: pauseMsMax / 4,
+      }).catch((error: unknown) => (error instanceof UnknownStep ? null : Promise.reject(error)));
+      hasWaited ||= obstacle !== null;
+      return obstacle;
+    });
+    return hasWaited;
+  }
+
+  /**
+   * Holds the account, fences it, and seals its rows. Resolves with the time when the pause began.
+   */
+  async #pause(cell: string, step: Pick<Step, 'cell' | 'epoch'>, forMs: number): Promise<number> {
+    await this.#place(cell, { ...step, phase: 'paused', forMs });
+    const pausedMs = this.#options.clock.elapsedMs();
+    await this.#place(cell, { ...step, phase: 'fenced' });
+    await this.#seal(cell);
+    return pausedMs;
   }
 
   /** Clears the new cell of what earlier moves have left there, and resolves with its epoch. */
@@ -165,6 +257,13 @@ export class AccountMove {
         `the account's buckets are in ${holder.store}, which ${to} does not use; copy them, and add --leave-files`,
       );
     if (placement === undefined) return 0;
+    const needed = placement.phase === 'left' ? switchNeededToRemove(placement) : 0;
+    if (needed > lastSwitchOf(holder.placement) || outdates(placement, holder.placement))
+      throw this.#disagreement(to, holder.cell);
+    if (placement.hasDiverged)
+      throw new CellRefusal(
+        `the copy in ${to} may have rows that ${holder.cell} lacks; give it up with \`cells remove\` first`,
+      );
     const isStray = isArriving(placement.phase) && placement.cell !== holder.cell;
     const epoch = placement.epoch + Number(isStray);
     if (isStray || placement.phase === 'left') {

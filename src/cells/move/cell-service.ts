@@ -18,25 +18,44 @@ import {
   tablesOfAccount,
 } from '../../catalog/api.ts';
 import type { Clock } from '../../host/clock.ts';
+import type { Timers } from '../../host/timers.ts';
 import { generationsOf } from '../../tiles/api.ts';
-import type { Attempt, CellApi, CellLoad, OfAccount, PlaceRequest } from '../cell-api.ts';
+import type {
+  AccountClaim,
+  Attempt,
+  CellApi,
+  CellLoad,
+  OfAccount,
+  PlaceRequest,
+} from '../cell-api.ts';
 import type { CellDirectory } from '../cell-directory.ts';
 import { AccountFiles, type AccountFilesDeps } from './account-files.ts';
 import { imageOf } from './account-image.ts';
-import { decidePlacement, hasDataAlready, hotTiles, overtaken } from './decide-placement.ts';
+import {
+  decidePlacement,
+  hasDataAlready,
+  hotTiles,
+  openStatements,
+  overtaken,
+  runningLoad,
+} from './decide-placement.ts';
+import type { WritesQuestion } from './open-writes.ts';
 
 export interface CellServiceDeps extends AccountFilesDeps {
   readonly cells: CellDirectory;
   readonly catalog: Catalog;
   readonly clock: Clock;
+  readonly timers: Timers;
   readonly store: string | undefined;
   readonly accountOf: (accessKeyId: string) => string;
   readonly usage: () => Omit<CellLoad, 'accounts'>;
-  /** Whether any member is still serving a write request of the account. */
-  readonly isWriting: (accountId: string) => Promise<boolean>;
+  /** Whether any member has a write request of the account that lasts for this long. */
+  readonly isWriting: (question: WritesQuestion) => Promise<boolean>;
   /** Resolves when all members have applied what has been recorded. */
   readonly catalogBarrier: () => Promise<void>;
 }
+
+const OPEN_WRITES = 'the writes and uploads that are under way';
 
 export function cellService(deps: CellServiceDeps): CellApi {
   const { catalog, cells, store, magnetic } = deps;
@@ -65,19 +84,22 @@ export function cellService(deps: CellServiceDeps): CellApi {
             keys.map(({ id }) => [id, accountId] as const),
           ),
         ),
+    claims: async () => claimsOf(catalog),
     accounts: async () =>
-      catalog.accounts().flatMap(({ accountId, state: { account } }) => {
-        const { phase = 'serving' } = catalog.state.placements.get(account) ?? {};
-        const tables = isOpenPhase(phase) ? tablesOfAccount(catalog.state, account) : [];
-        return tables.some(({ droppedMs }) => droppedMs === undefined) ? accountId : [];
-      }),
-    load: async () => ({ ...deps.usage(), accounts: accountLoads(catalog) }),
+      claimsOf(catalog).flatMap(({ accountId, hasTables }) => (hasTables ? accountId : [])),
+    load: async () => ({
+      ...deps.usage(),
+      accounts: accountLoads(catalog),
+      objections: cells.objections,
+    }),
+    obstacle: async (request) => (await lastingObstacle(deps, request)) ?? null,
     async status(request) {
       const account = await current(request);
       return {
         cell: cells.localCell ?? '',
         store,
         strandedIn: cells.strandedIn(request.accountId),
+        outdatedBy: cells.outdatedBy(request.accountId),
         placement: catalog.state.placements.get(account),
       };
     },
@@ -150,8 +172,8 @@ export async function place(
   const account = keyOf(catalog, request);
   if (phase === 'paused' && !cells.all.has(cell)) return `its cells file to list ${cell}`;
   const isFencing = phase === 'fenced' && cells.placementOf(accountId)?.phase === 'paused';
-  if (isFencing && (await deps.isWriting(accountId))) return 'the writes that are under way';
-  if (!catalog.state.placements.has(account)) {
+  if (isFencing && (await deps.isWriting({ accountId, forMs: 0 }))) return OPEN_WRITES;
+  if (!catalog.state.placements.has(account) && !request.isRevival) {
     if (cells.isHere(accountId) !== (phase === 'leaving'))
       throw validation(`its cells file assigns the account to ${cells.cellOf(accountId).name}`);
     if (phase === 'receiving' && (await ownBuckets?.(accountId).buckets())?.length)
@@ -166,6 +188,43 @@ export async function place(
   });
   await deps.catalogBarrier();
   return placement;
+}
+
+/** Short writes and statements end within a pause, so only those that last count. */
+async function lastingObstacle(
+  { catalog, timers, isWriting }: CellServiceDeps,
+  question: WritesQuestion,
+): Promise<string | undefined> {
+  await catalog.catchUp();
+  const account = keyOf(catalog, question);
+  const earlier = openStatements(catalog.state, account);
+  const [hasWrites] = await Promise.all([
+    isWriting(question),
+    earlier.size > 0 && timers.sleep(question.forMs),
+  ]);
+  const lasting = [...openStatements(catalog.state, account)].find(([id]) => earlier.has(id));
+  return (
+    runningLoad(catalog.state, account) ?? lasting?.[1] ?? (hasWrites ? OPEN_WRITES : undefined)
+  );
+}
+
+function claimsOf(catalog: Catalog): readonly AccountClaim[] {
+  const { state } = catalog;
+  return [...new Set([...state.accounts.keys(), ...state.placements.keys()])].map((account) => {
+    const placement = state.placements.get(account);
+    const tables = isOpenPhase(placement?.phase) ? tablesOfAccount(state, account) : [];
+    // An arriving account repeats its recent erasures, whose rows the old copy lacks already.
+    const isErasing = state.erasures.some(
+      ({ table, requested }) =>
+        tables.some(({ id }) => id === table) && requested > (placement?.arrivedMs ?? 0),
+    );
+    return {
+      accountId: catalog.forAccount(account).accountId,
+      hasTables: tables.some(({ droppedMs }) => droppedMs === undefined),
+      placement,
+      isErasing,
+    };
+  });
 }
 
 function filledTiles(

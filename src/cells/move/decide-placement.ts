@@ -5,6 +5,7 @@ import {
   type AccountKey,
   type CatalogState,
   EMPTY_ACCOUNT,
+  lastSwitchOf,
   type Phase,
   type Placement,
   tablesOfAccount,
@@ -28,6 +29,11 @@ const FOLLOWS: Readonly<Record<Phase, { readonly same?: Before; readonly higher?
   serving: { same: ['installing', 'serving'], higher: HOLDING },
 };
 
+const REVIVES = {
+  same: [],
+  higher: [undefined, 'left', ...HOLDING],
+} satisfies (typeof FOLLOWS)[Phase];
+
 /** Returns the next placement, or an obstacle that will pass. Throws ServiceError. */
 export function decidePlacement(
   state: CatalogState,
@@ -36,8 +42,10 @@ export function decidePlacement(
   nowMs: number,
 ): Placement | string {
   const before = state.placements.get(account);
-  const { phase, cell, epoch, forMs } = request;
-  const { same = [], higher = [] } = FOLLOWS[phase];
+  const { phase, cell, epoch, forMs, isRevival } = request;
+  const revives = phase === 'serving' && isRevival === true;
+  if (revives && !isWhole(before)) throw validation('the cell has no whole copy of the account');
+  const { same = [], higher = [] } = revives ? REVIVES : FOLLOWS[phase];
   const allowed = epoch === before?.epoch ? same : epoch > (before?.epoch ?? 0) ? higher : [];
   if (!allowed.includes(before?.phase)) throw overtaken();
   if (phase === 'receiving' && before === undefined && hasEntries(state, account))
@@ -51,24 +59,54 @@ export function decidePlacement(
   const tables = new Map(phase === 'removed' || phase === 'leaving' ? [] : before?.tables);
   let next: number = state.next.table;
   for (const id of request.tables ?? []) if (!tables.has(id)) tables.set(id, next++ as TableId);
+  const arrives = revives || (phase === 'serving' && before?.phase === 'installing');
+  const isSwitch = arrives || (phase === 'left' && before?.phase === 'fenced');
+  const arrivedMs = arrives ? nowMs : before?.arrivedMs;
+  const removing = phase === 'left' && before?.removing;
   return {
     phase,
     cell,
     epoch,
+    switched: isSwitch ? epoch : lastSwitchOf(before),
+    ...(arrivedMs !== undefined && { arrivedMs }),
+    ...(phase === 'left' && isRevival && { hasDiverged: true }),
+    ...(removing && { removing }),
     ...(untilMs !== undefined && { untilMs }),
     ...(tables.size > 0 && { tables: [...tables] }),
   };
 }
 
+/** Whether the cell's copy is neither a part of an arriving one, nor being removed. */
+export function isWhole(placement: Placement | undefined): boolean {
+  if (placement?.phase !== 'left') return HOLDING.includes(placement?.phase ?? 'serving');
+  return placement.tables === undefined && placement.removing === undefined;
+}
+
 function obstacleTo(phase: Phase, state: CatalogState, account: AccountKey): string | undefined {
   if (phase !== 'paused' && phase !== 'fenced') return undefined;
+  const [statement] = phase === 'fenced' ? openStatements(state, account).values() : [];
+  return runningLoad(state, account) ?? statement;
+}
+
+export function runningLoad(state: CatalogState, account: AccountKey): string | undefined {
   for (const { id, status } of state.accounts.get(account)?.batchLoads.values() ?? [])
     if (status === 'IN_PROGRESS') return `the batch load task ${id}`;
-  if (phase === 'paused') return undefined;
-  const table = [...state.inserts.open, ...state.locks, ...state.staged.values()]
-    .map((transaction) => state.tables.get(transaction.table))
-    .find((each) => each?.account === account);
-  return table && `a statement that writes to ${table.database}.${table.name}`;
+  return undefined;
+}
+
+/** Describes the account's open transactions, by their ids. */
+export function openStatements(
+  state: CatalogState,
+  account: AccountKey,
+): ReadonlyMap<string, string> {
+  const all = [...state.inserts.open, ...state.locks, ...state.staged.values()];
+  return new Map(
+    all.flatMap(({ id, table: tableId }) => {
+      const table = state.tables.get(tableId);
+      if (table?.account !== account) return [];
+      return [[id, `a statement that writes to ${table.database}.${table.name}`] as const];
+    }),
+  );
 }
 
 export function hasEntries(state: CatalogState, account: AccountKey): boolean {

@@ -1,20 +1,16 @@
 /**
  * The steps of a move that a cell takes by itself, so that no account depends on the command: it
  * ends pauses, completes a switch that the old cell has committed, and removes what is left over.
+ * old-copy.ts removes the copy of an account that has left.
  */
-import { type AccountKey, type Placement, tablesOfAccount } from '../../catalog/api.ts';
+import type { AccountKey, Placement } from '../../catalog/api.ts';
 import { BackgroundTask } from '../../host/background-task.ts';
-import type { Logger } from '../../host/logger.ts';
-import type { Timers } from '../../host/timers.ts';
-import type { CallCell } from '../cell-api.ts';
-import type { Cell } from '../cell-directory.ts';
+import { seldom } from '../../host/seldom.ts';
 import { AccountFiles } from './account-files.ts';
-import { type CellServiceDeps, place } from './cell-service.ts';
+import { place } from './cell-service.ts';
+import { type OldCopyDeps, removeOldCopy } from './old-copy.ts';
 
-interface UpkeepDeps extends CellServiceDeps {
-  readonly timers: Timers;
-  readonly callCell: ((cell: Cell) => CallCell) | undefined;
-  readonly logger: Pick<Logger, 'info' | 'warn'>;
+interface UpkeepDeps extends OldCopyDeps {
   /** Whether this member runs the tasks that a cell needs only once. */
   readonly isOurs: () => boolean;
 }
@@ -25,12 +21,15 @@ const RETRY_MS = 2000;
 /** Each step has its own task, so that a long removal never prolongs a pause. */
 export function startMoveUpkeep(deps: UpkeepDeps): () => Promise<unknown> {
   const { catalog, timers, logger, isOurs } = deps;
-  const tasks = [endPause, completeSwitch, removeLeftovers].map((step) => {
+  const warn = seldom(deps.clock, (account: string, err: unknown) =>
+    logger.warn({ err, account }, 'a step of a move failed; retrying'),
+  );
+  const tasks = [endPause, completeSwitch, removeLeftovers, removeOldCopy].map((step) => {
     const run = async (): Promise<number> => {
       let pauseMs = INTERVAL_MS;
       for (const [account, placement] of isOurs() ? catalog.state.placements : []) {
         await step(deps, account, placement).catch((err: unknown) => {
-          logger.warn({ err, account }, 'a step of a move failed; retrying');
+          warn(account, err);
           pauseMs = RETRY_MS;
         });
       }
@@ -68,44 +67,28 @@ async function completeSwitch(
   const { placement } = theirs;
   if (theirs.cell !== cell || placement?.phase !== 'left') return;
   if (placement.epoch !== epoch || placement.cell !== cells.localCell) return;
+  // If the switch has been completed before, this cell was restored to the middle of it.
+  if (placement.untilMs !== undefined) return;
   await place(deps, { accountId, cell, phase: 'serving', epoch });
   logger.info({ accountId, from: cell }, 'an account has been switched to this cell');
 }
 
+/** The old cell has replaced some objects after they had been copied. */
 async function removeLeftovers(
   deps: UpkeepDeps,
   account: AccountKey,
   placement: Placement,
 ): Promise<void> {
-  const { catalog, magnetic, clock, logger } = deps;
-  const { phase, cell, epoch, tables, untilMs = Number.POSITIVE_INFINITY } = placement;
-  const hasArrived = phase === 'serving' && tables !== undefined;
-  if (!hasArrived && !(phase === 'left' && clock.nowMs() >= untilMs)) return;
+  const { catalog, magnetic } = deps;
+  const { tables, ...rest } = placement;
+  if (placement.phase !== 'serving' || tables === undefined) return;
   await catalog.catchUp();
   if (catalog.state.placements.get(account) !== placement) return;
-  const { accountId } = catalog.forAccount(account);
-  const files = new AccountFiles(deps, accountId);
-  const reserved = tables?.map(([, ours]) => ours) ?? [];
-  const change: typeof catalog.changeForMove = (decide) =>
-    catalog.changeForMove((state) =>
-      state.placements.get(account) === placement ? decide(state) : undefined,
-    );
-  await files.dropChunks();
-  if (hasArrived) {
-    // The old cell has replaced some objects after they had been copied.
-    for (const id of reserved) await magnetic.findUnreferenced(id);
-    await change(() => ({
-      kind: 'account-placed',
-      account,
-      placement: { phase, cell, epoch },
-    }));
-    return;
-  }
-  for (const { id } of tablesOfAccount(catalog.state, account))
-    await change(() => ({ kind: 'table-deleted', account, id }));
-  if (catalog.state.placements.get(account) !== placement) return;
-  magnetic.retire(await files.objectKeys(reserved), 'dropped');
-  await files.tidy([], (await files.userFiles()).files);
-  await place(deps, { accountId, cell, epoch, phase: 'removed' });
-  logger.info({ accountId, cell }, 'removed the copy of an account that another cell serves');
+  await new AccountFiles(deps, catalog.forAccount(account).accountId).dropChunks();
+  for (const [, id] of tables) await magnetic.findUnreferenced(id);
+  await catalog.changeForMove((state) =>
+    state.placements.get(account) === placement
+      ? { kind: 'account-placed', account, placement: rest }
+      : undefined,
+  );
 }

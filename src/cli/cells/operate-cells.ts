@@ -1,4 +1,4 @@
-/** `tessera cells list`, `move` and `remove`. By default they use the files of `serve --cells`. */
+/** `tessera cells list`, `move`, `remove` and `revive`. By default they use the files of `serve --cells`. */
 import { join } from 'node:path';
 import { MOVE_CALL_MS_MAX } from '../../base/limits/cells.ts';
 import type { Placement } from '../../catalog/api.ts';
@@ -6,6 +6,7 @@ import {
   AccountMove,
   CellDirectory,
   CellRefusal,
+  CellSecrets,
   type CellsJson,
   parseCells,
 } from '../../cells/api.ts';
@@ -39,6 +40,8 @@ export function listCells(flags: Flags): Promise<void> {
       say(
         `${name}  ${addresses?.ingest.origin}  members: ${load.members}  memory store: ${Math.round(load.memoryShare * 100)} %`,
       );
+      const objections = new Map(load.objections);
+      if (objections.size > 0) process.exitCode = EXIT.failed;
       const known = new Map(load.accounts.map((account) => [account.accountId, account]));
       for (const id of [...new Set([...accountIds, ...known.keys()])].sort()) {
         const { tables = 0, bytes = 0, placement } = known.get(id) ?? {};
@@ -49,14 +52,17 @@ export function listCells(flags: Flags): Promise<void> {
             : tables === 0 && !(isAssigned && accountIds.has(id))
         )
           continue;
-        const state = placement ? stateText(placement) : isAssigned ? 'served' : 'not served';
+        const recorded = placement ? stateText(placement) : isAssigned ? 'served' : 'not served';
+        const state = objections.has(id) ? `refused: ${objections.get(id)}` : recorded;
         say(`  ${id}  tables: ${tables}  sealed: ${sizeText(bytes)}  ${state}`);
       }
     }
   });
 }
 
-function stateText({ phase, cell, untilMs }: Placement): string {
+function stateText({ phase, cell, untilMs, hasDiverged, removing }: Placement): string {
+  if (removing) return 'old copy, being removed';
+  if (hasDiverged) return 'set aside, kept until it is removed';
   if (phase === 'serving') return 'served';
   if (phase === 'receiving' || phase === 'installing') return `arriving from ${cell}`;
   if (phase !== 'left') return `moving to ${cell}`;
@@ -74,10 +80,16 @@ export function moveAccount(accountId: string, flags: Flags): Promise<void> {
         ? error
         : new Error(`${error.message}; run the command again to resume, or add --abandon`);
     });
-    say(`${to} serves account ${accountId}.`);
-    await assign(cells.source, accountId, to).catch(({ message }: Error) => {
-      throw new Error(`enter that in the cells file, which could not be changed: ${message}`);
-    });
+    await assign(cells.source, accountId, to);
+  });
+}
+
+export function reviveCopy(accountId: string, flags: Flags): Promise<void> {
+  return withCells(flags, MOVE_CALL_MS_MAX, async (cells) => {
+    const [cell, all] = [`${flags['in']}`, [...cells.directory.all.keys()]];
+    const former = await moveOf(accountId, flags, cells).revive(cell, all, flags['force'] === true);
+    for (const name of former) say(`${name} keeps its copy until \`cells remove\` gives it up.`);
+    await assign(cells.source, accountId, cell);
   });
 }
 
@@ -89,11 +101,16 @@ export function removeCopy(accountId: string, flags: Flags): Promise<void> {
 }
 
 async function assign(source: CellsSource, accountId: string, cell: string): Promise<void> {
-  const file = JSON.parse(await source.read()) as CellsJson;
-  if (file.accounts?.[accountId] === cell) return;
-  await source.write(
-    `${JSON.stringify({ ...file, accounts: { ...file.accounts, [accountId]: cell } }, null, 2)}\n`,
-  );
+  say(`${cell} serves account ${accountId}.`);
+  try {
+    const file = JSON.parse(await source.read()) as CellsJson;
+    if (file.accounts?.[accountId] === cell) return;
+    const accounts = { ...file.accounts, [accountId]: cell };
+    await source.write(`${JSON.stringify({ ...file, accounts }, null, 2)}\n`);
+  } catch (error) {
+    const { message } = error as Error;
+    throw new Error(`enter that in the cells file, which could not be changed: ${message}`);
+  }
 }
 
 function moveOf(
@@ -111,7 +128,7 @@ function moveOf(
     assigned: directory.cellOf(accountId).name,
     cellNamed,
     pauseMsMax: amountOf('max-pause', flags['maxPause'] ?? '0') * 1000,
-    keepMs: amountOf('keep', flags['keep']) * 3_600_000,
+    keepMs: amountOf('keep', flags['keep'] ?? '0') * 3_600_000,
     leavesFiles: flags['leaveFiles'] === true,
     clock: systemClock,
     timers: systemTimers,
@@ -166,7 +183,7 @@ async function openCells(flags: Flags, timeoutMs: number) {
     name: value('tls-name') || undefined,
     onRefusal: () => {},
   });
-  const clientOf = cellClients(outgoing, credentials, timeoutMs);
+  const clientOf = cellClients(outgoing, new CellSecrets(credentials), timeoutMs);
   const cellNamed = (name: string) => {
     const cell = directory.all.get(name);
     if (cell === undefined) throw new CellRefusal(`${path} has no cell '${name}'`);

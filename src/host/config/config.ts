@@ -72,7 +72,8 @@ export interface Config extends MemoryPlan {
   /** The release to which a rollback must stay possible. */
   readonly compatibleWith: EarlierRelease | undefined;
   readonly region: string;
-  readonly objectFilesBytesMax: number;
+  /** The smaller of a size and a share of the disk that has the data directory; see diskCacheBytes(). */
+  readonly diskCacheLimit: { readonly bytes: number; readonly percent?: number };
   readonly spillBytesMax: number;
   readonly keepDeletedMs: number;
   readonly requestThreads: number | 'auto';
@@ -102,6 +103,8 @@ export interface ClusterConfig {
   /** Without it, the member is named after its address. */
   readonly member: string | undefined;
   readonly memberUrl: string | undefined;
+  /** Replaces a wildcard `host` in the advertised URL. It is found when the process starts. */
+  readonly advertisedHost?: string | undefined;
   /** Number of shards, which only matters when the cluster is new. */
   readonly shards: number;
   /** Empty for a gateway, which needs no bucket. */
@@ -175,7 +178,7 @@ export function readConfig(sources: ConfigSources): Config {
     compatibleWith: earlierRelease(choice('compatible-with', value('compatible-with'))),
     region: value('region'),
     ...memoryPlan(value, sources),
-    objectFilesBytesMax: bytes('disk-cache-limit', value('disk-cache-limit'), machineBytes),
+    diskCacheLimit: diskCacheLimit(value('disk-cache-limit'), sources.environment),
     spillBytesMax: bytes('spill-limit', value('spill-limit'), machineBytes),
     keepDeletedMs: integer('keep-deleted', value('keep-deleted')) * 3_600_000,
     requestThreads: requestThreads(value('request-threads')),
@@ -367,10 +370,19 @@ function clusterConfig(value: (name: OptionName) => string): ClusterConfig | und
     role,
     zone: value('zone'),
     member: optional(value('member')),
-    memberUrl: optional(value('member-url')),
+    memberUrl: memberUrl(value('member-url')),
     shards: integer('shards', value('shards')),
     bucket: value('bucket'),
   };
+}
+
+function memberUrl(text: string): string | undefined {
+  if (text === '') return undefined;
+  if (/^https?:\/\//.test(text) && URL.canParse(text) && !isWildcard(new URL(text).hostname))
+    return text.replace(/\/$/, '');
+  throw new ConfigError(
+    `member-url is '${text}'; expected an address at which other machines reach this one, such as http://10.0.1.1:8453`,
+  );
 }
 
 function optional(text: string): string | undefined {
@@ -379,6 +391,11 @@ function optional(text: string): string | undefined {
 
 export function isLoopback(host: string): boolean {
   return host === 'localhost' || host === '::1' || /^127\.\d+\.\d+\.\d+$/.test(host);
+}
+
+/** Whether the host stands for all addresses of the machine. */
+export function isWildcard(host: string): boolean {
+  return /^(0\.0\.0\.0|\[?[0:]*:[0:]*\]?)$/.test(host);
 }
 
 /** Returns a getter of raw setting strings, for commands that need only a few settings. */
@@ -518,6 +535,25 @@ function bytes(name: OptionName, text: string, wholeBytes: number): number {
     throw new ConfigError(`${name} is '${text}'; expected a size such as 512M, 4G or 50%`);
   }
   return Number(size[1]) * unit;
+}
+
+/** Kubernetes evicts a pod that exceeds the limit of its volume, which a process cannot see. */
+const POD_CACHE_BYTES_MAX = 32 * 2 ** 30;
+/** A share of a disk whose size is unknown, and given as 0, refers to this one. */
+const UNKNOWN_DISK_BYTES = 64 * 2 ** 30;
+
+function diskCacheLimit(text: string, environment: Environment): Config['diskCacheLimit'] {
+  const isPod = environment['KUBERNETES_SERVICE_HOST'] !== undefined;
+  if (text === 'auto') return { bytes: isPod ? POD_CACHE_BYTES_MAX : Infinity, percent: 50 };
+  const amount = bytes('disk-cache-limit', text, 100);
+  return text.endsWith('%')
+    ? { bytes: Infinity, percent: Number.parseInt(text, 10) }
+    : { bytes: amount };
+}
+
+export function diskCacheBytes({ diskCacheLimit: limit }: Config, diskBytes: number): number {
+  const share = (limit.percent ?? Infinity) / 100;
+  return Math.min(limit.bytes, share * (diskBytes || UNKNOWN_DISK_BYTES));
 }
 
 function logFormat(text: string, terminal: boolean): 'json' | 'pretty' {

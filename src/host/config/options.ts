@@ -228,10 +228,10 @@ export const OPTIONS = [
   {
     name: 'disk-cache-limit',
     type: 'bytes',
-    default: '32G',
+    default: 'auto',
     description:
-      'maximum disk space for the cached ranges of remote objects; a query that reads more ' +
-      'streams through it, and may exceed it by one object for each scan',
+      'maximum disk space for the cached ranges of remote objects; bytes, or % of the disk; auto: ' +
+      '50%, and at most 32G in Kubernetes; the cache shrinks when other files need the disk',
   },
   {
     name: 'spill-limit',
@@ -404,7 +404,9 @@ export const OPTIONS = [
     name: 'member-url',
     type: 'text',
     default: '',
-    description: 'URL advertised to other members, if it differs from the listen address',
+    description:
+      'URL advertised to other members; defaults to the listen address, or with host 0.0.0.0 to ' +
+      'the address from which this machine reaches NATS',
   },
   {
     name: 'shards',

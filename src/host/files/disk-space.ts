@@ -5,6 +5,9 @@
  *                                                  ▲                       ▲
  *                             spilling queries fail                       writes are throttled
  *
+ * The disk cache gives way to all of these. Its files count as free space for spilling, and it is
+ * shrunk so that twice the reserve stays free.
+ *
  * It polls several times a second, so that a write only has to read a field. The spill limit is
  * published in shared memory, and each engine gets an equal share of the total.
  */
@@ -42,7 +45,21 @@ export interface DiskSpaceOptions {
   readonly metrics: DiskMetrics;
 }
 
+/** Files that can be deleted at any time, unless they are being read. */
+export interface EvictableFiles {
+  readonly bytes: number;
+  /** The part that is not being read. */
+  readonly idleBytes: number;
+  /** Evicts files down to this size, and stays within it from now on. */
+  limitTo(bytes: number): void;
+}
+
+/** The cache leaves this many reserves free, so that other files can grow between two polls. */
+const RESERVES_BESIDE_CACHE = 2;
+
 export class DiskSpace {
+  /** The size of the file system. It is 0 if that cannot be read. */
+  totalBytes = 0;
   /** Bytes that each engine may spill, as one double. */
   readonly spillLimit = new SharedArrayBuffer(Float64Array.BYTES_PER_ELEMENT);
   /**
@@ -51,6 +68,7 @@ export class DiskSpace {
    */
   readonly sealingLimit = new SharedArrayBuffer(Float64Array.BYTES_PER_ELEMENT);
   readonly #options: DiskSpaceOptions;
+  #cache: EvictableFiles | undefined;
   #isShort = false;
   #isLow = false;
   /** Whether the last check failed. The failure is logged once, not at every check. */
@@ -84,17 +102,30 @@ export class DiskSpace {
     return this.#isLow;
   }
 
+  /** Resolves when the cache has been limited for the first time. */
+  async shareWith(cache: EvictableFiles): Promise<void> {
+    this.#cache = cache;
+    await this.#poll();
+  }
+
   async stop(): Promise<void> {
     await this.#poller.stop();
   }
 
   async #poll(): Promise<void> {
     const { spillDir, spillBytesMax, engines, logger, metrics } = this.#options;
+    const cache = this.#cache;
+    const cachedBefore = cache?.bytes ?? 0;
     try {
       const [disk, spilled] = await Promise.all([freeSpace(spillDir), bytesWithin(spillDir)]);
       const free = disk.freeBytes;
       const reserve = Math.min(DISK_RESERVE_BYTES, disk.totalBytes * DISK_RESERVE_SHARE_MAX);
-      const most = Math.min(spillBytesMax, spilled + Math.max(0, free - reserve)) / engines;
+      const spare = Math.max(0, free + (cache?.idleBytes ?? 0) - reserve);
+      const most = Math.min(spillBytesMax, spilled + spare) / engines;
+      // The cache may have grown or shrunk while the disk was measured.
+      const cached = Math.min(cachedBefore, cache?.bytes ?? 0);
+      cache?.limitTo(Math.max(0, cached + free - RESERVES_BESIDE_CACHE * reserve));
+      this.totalBytes = disk.totalBytes;
       setLimit(this.spillLimit, most);
       setLimit(this.sealingLimit, Math.max(most, free / 2));
       metrics.size.set(disk.totalBytes);

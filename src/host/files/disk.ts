@@ -205,3 +205,8 @@ export async function makeDurableDirectory(disk: Disk, path: string, root: strin
     if (at === parentDirectory(at)) break;
   }
 }
+
+export function isDiskFull(error: unknown): boolean {
+  const { code } = (error ?? {}) as NodeJS.ErrnoException;
+  return code === 'ENOSPC' || code === 'EDQUOT';
+}

@@ -2,11 +2,17 @@
  * Sends requests to other processes of the cluster over persistent connections. With `fetch` a
  * request of a hundred kilobytes took twice as long.
  */
-import type { Outgoing } from './outgoing.ts';
+import type { ConnectionUse, Outgoing } from './outgoing.ts';
 
 export interface HttpPostResponse {
   readonly status: number;
   readonly body: Buffer;
+}
+
+export interface HttpPostOptions {
+  /** They replace those of the client that have the same names. */
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly use?: ConnectionUse;
 }
 
 /** Rejects if no complete response arrives, or if the signal is aborted first. */
@@ -14,14 +20,15 @@ export type HttpPost = (
   url: string,
   body: Uint8Array,
   signal: AbortSignal,
+  options?: HttpPostOptions,
 ) => Promise<HttpPostResponse>;
 
 /** The headers are sent with each request. */
-export function httpPost(outgoing: Outgoing, headers: Readonly<Record<string, string>>): HttpPost {
-  return (url, body, signal) =>
+export function httpPost(outgoing: Outgoing, headers: HttpPostOptions['headers'] = {}): HttpPost {
+  return (url, body, signal, { headers: own, use = 'kept' } = {}) =>
     new Promise((resolve, reject) => {
-      const sized = { ...headers, 'content-length': body.length };
-      const sent = outgoing.request(url, 'kept', { method: 'POST', headers: sized, signal });
+      const sized = { ...headers, ...own, 'content-length': body.length };
+      const sent = outgoing.request(url, use, { method: 'POST', headers: sized, signal });
       sent.on('error', reject);
       sent.on('response', (response) => {
         const pieces: Buffer[] = [];

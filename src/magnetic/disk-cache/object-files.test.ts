@@ -84,9 +84,9 @@ async function newCache() {
   return {
     objects,
     directory,
-    async open(bytesMax = 2 ** 30) {
+    async open(bytesMax = 2 ** 30, disk = nodeDisk) {
       const metrics = magneticMetrics(new Registry(), () => ({ objects: 0, bytes: 0 }));
-      const deps = { disk: nodeDisk, metrics, logger: { warn: () => {} }, clock: systemClock };
+      const deps = { disk, metrics, logger: { warn: () => {} }, clock: systemClock };
       const checks = await ObjectChecks.open({ ...deps, directory });
       // No read is repeated, however slow this machine is.
       const timers = { ...systemTimers, after: () => () => {} };
@@ -336,5 +336,35 @@ describe('the files of the cache', () => {
     objects.onRead = async (found) => found;
     await readWhole(files, a);
     expect(objects.reads).toHaveLength(2);
+  });
+});
+
+describe('on a disk that other files need', () => {
+  const BYTES = 16_384;
+
+  it('evicts idle files down to a lower limit, and grows again up to its own', async () => {
+    const cache = await newCache();
+    const files = await cache.open(3 * BYTES);
+    const objects = await Promise.all([...'abcd'].map((name) => cache.put(name, BYTES)));
+    for (const object of objects) await readWhole(files, object);
+    const pinned = pin(files, [objects[1]!]);
+    expect(files.idleBytes).toBe(2 * BYTES);
+    files.limitTo(0);
+    expect(files.keys).toEqual([objects[1]!.key]);
+    pinned.release();
+    files.limitTo(10 * BYTES);
+    for (const object of objects) await readWhole(files, object);
+    expect(files.bytes).toBe(3 * BYTES);
+  });
+
+  it('makes room and downloads again if the disk is full', async () => {
+    const cache = await newCache();
+    const open: typeof nodeDisk.open = async (path, mode) => {
+      if (mode !== 'create' || (await readdir(cache.directory)).length < 2)
+        return await nodeDisk.open(path, mode);
+      throw Object.assign(new Error('no space left on device'), { code: 'ENOSPC' });
+    };
+    const files = await cache.open(2 ** 30, { ...nodeDisk, open });
+    for (const name of 'abcde') await readWhole(files, await cache.put(name, BYTES));
   });
 });

@@ -8,12 +8,15 @@
  * Pinned files are never evicted. A pin is never refused and never waits for space, so they may
  * exceed the limit. Readers keep that excess small: they pin many objects at once only if fits()
  * says so, and otherwise one at a time.
+ *
+ * The limit falls when other files need the disk (host/files/disk-space.ts).
  */
 import { allEnded } from '../../base/concurrency/all-ended.ts';
 import { SerialQueue } from '../../base/concurrency/serial-queue.ts';
 import { WHOLE_OBJECT_BYTES_MAX } from '../../base/limits/range-reads.ts';
 import type { Interval } from '../../base/numbers/intervals.ts';
-import { type Disk, removeIfThere } from '../../host/files/disk.ts';
+import { type Disk, isDiskFull, removeIfThere } from '../../host/files/disk.ts';
+import type { EvictableFiles } from '../../host/files/disk-space.ts';
 import type { Logger } from '../../host/logger.ts';
 import type { FileRead, ObjectPin } from '../cache/object-pins.ts';
 import type { ObjectChecks, StoredFile } from '../collection/object-checks.ts';
@@ -56,7 +59,7 @@ interface Entry {
   reserved: number;
 }
 
-export class ObjectFiles {
+export class ObjectFiles implements EvictableFiles {
   readonly #options: ObjectFilesOptions;
   readonly #deps: CachedFileDeps;
   /** The files by name, in LRU order. */
@@ -64,6 +67,8 @@ export class ObjectFiles {
   /** The removals under way, by name. A new file of that name continues their queue. */
   readonly #removals = new Map<string, { queue: SerialQueue; removal: Promise<void> }>();
   #bytes = 0;
+  /** The configured limit, or less if the disk has no room for it. */
+  #bytesMax: number;
   #reservedBytes = 0;
   /** The size of the ranges that are being downloaded. */
   #comingBytes = 0;
@@ -71,6 +76,7 @@ export class ObjectFiles {
   private constructor(options: ObjectFilesOptions) {
     const { disk, metrics, wholeBytesMax = WHOLE_OBJECT_BYTES_MAX } = options;
     this.#options = options;
+    this.#bytesMax = options.bytesMax;
     const onResized = (file: CachedFile, by: number): void => {
       const name = file.path.slice(options.directory.length + 1);
       const entry = this.#entries.get(name);
@@ -92,6 +98,19 @@ export class ObjectFiles {
 
   get directory(): string {
     return this.#options.directory;
+  }
+
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  get idleBytes(): number {
+    return Math.max(0, this.#bytes - this.#reservedBytes);
+  }
+
+  limitTo(bytes: number): void {
+    this.#bytesMax = Math.min(bytes, this.#options.bytesMax);
+    this.#makeSpace(this.#comingBytes);
   }
 
   path(key: string): string {
@@ -144,7 +163,7 @@ export class ObjectFiles {
     let more = 0;
     for (const [name, bytes] of sizes)
       more += Math.max(0, bytes - (this.#entries.get(name)?.reserved ?? 0));
-    return more === 0 || this.#reservedBytes + more <= this.#options.bytesMax;
+    return more === 0 || this.#reservedBytes + more <= this.#bytesMax;
   }
 
   /**
@@ -246,7 +265,13 @@ export class ObjectFiles {
     try {
       this.#makeSpace(this.#comingBytes);
       if (this.#removals.size > 0) await this.settled();
-      return await download();
+      return await download().catch(async (error: unknown) => {
+        if (!isDiskFull(error)) throw error;
+        // Something else has filled the disk since it was last measured.
+        this.#makeSpace(Number.POSITIVE_INFINITY);
+        await this.settled();
+        return await download();
+      });
     } finally {
       this.#comingBytes -= bytes;
     }
@@ -254,7 +279,7 @@ export class ObjectFiles {
 
   #makeSpace(extraBytes = 0): void {
     for (const entry of this.#entries.values()) {
-      if (this.#bytes + extraBytes <= this.#options.bytesMax) return;
+      if (this.#bytes + extraBytes <= this.#bytesMax) return;
       if (entry.pins === 0) this.#remove(entry);
     }
   }

@@ -8,6 +8,8 @@
  *   one member       when all have reported: deletes the table's unreferenced objects, and replaces
  *                    the metadata log by a snapshot, as old records have values of dimensions
  *
+ * If the table's account has moved here, its old copies in other cells have to be gone too.
+ *
  * The last step ends with a record, and each member logs the completed erasure when it applies that
  * record. The same member also removes deleted tables once they can no longer be restored.
  */
@@ -47,6 +49,8 @@ export interface ErasuresOptions {
   readonly runningMembers: () => readonly string[];
   /** Resolves when all other members have caught up with the metadata log. */
   readonly catalogBarrier: () => Promise<void>;
+  /** Returns a cell that may have an old copy of the table. It removes that copy by itself. */
+  readonly oldCopyIn?: (table: TableId) => string | undefined;
   readonly clock: Clock;
   readonly timers: Pick<Timers, 'after' | 'every'>;
   /** How long deleted tables can be restored. */
@@ -117,18 +121,25 @@ export class Erasures {
   }
 
   async #run(table: TableId): Promise<void> {
-    const { catalog, logger, isOurs } = this.#options;
+    const { catalog, logger, isOurs, oldCopyIn } = this.#options;
     // Let the record's other listeners retire its objects first.
     await this.#sleep(0);
-    let completed = 0;
+    let [cleaned, completed] = [0, 0];
+    let awaitedCell: string | undefined;
     for (;;) {
       const erasure = erasureOf(catalog.state.erasures, table);
       if (erasure === undefined || this.#isStopped) break;
       try {
         const reported = await this.#eraseLocally(erasure);
         const request = this.#reportedByAll(erasureOf(catalog.state.erasures, table));
-        if (isOurs() && request > completed && (await this.#complete(table, request))) {
-          completed = request;
+        if (isOurs() && request > cleaned && (await this.#clean(table))) cleaned = request;
+        const cell = cleaned > completed ? oldCopyIn?.(table) : undefined;
+        if (cell !== undefined && cell !== awaitedCell)
+          logger.info({ cell }, 'an erasure waits until another cell has removed its old copy');
+        awaitedCell = cell;
+        if (cleaned > completed && cell === undefined) {
+          await catalog.recordErasure({ table, request: cleaned });
+          completed = cleaned;
         } else if (!reported) await this.#sleep(PURGE_POLL_MS);
       } catch (err) {
         logger.warn({ err }, 'permanently deleted rows could not be erased yet; retrying');
@@ -221,17 +232,15 @@ export class Erasures {
     return Math.min(...parties.map((party) => erasure?.reports[party] ?? 0));
   }
 
-  /** Resolves with false if the process stops first. */
-  async #complete(table: TableId, request: number): Promise<boolean> {
+  /** Deletes the old objects and records. Resolves with false if the process stops first. */
+  async #clean(table: TableId): Promise<boolean> {
     const { catalog, magnetic, metadata, catalogBarrier } = this.#options;
     // Staged changes may have been computed from the erased rows, and would keep their objects.
     if (catalog.compatibility.allows('staged-changes')) await catalog.fenceCommits(table);
     if (!(await this.#until(await magnetic.beginErasure(table)))) return false;
     const removeRecords = await metadata.renew();
     await catalogBarrier();
-    if (!(await this.#until(removeRecords))) return false;
-    await catalog.recordErasure({ table, request });
-    return true;
+    return await this.#until(removeRecords);
   }
 
   #shards(): readonly ShardId[] {

@@ -46,6 +46,7 @@ import {
   slotOf,
   undescribed,
 } from './retiling.ts';
+import { coldStripeTask, type StripeFacts, slowStripeTask } from './slow-stripes.ts';
 import type { TileSettings } from './tile-settings.ts';
 import { DAY, nanosOf, newestOf, sliceOf, spanMax } from './tile-times.ts';
 import {
@@ -65,7 +66,9 @@ export type TileTask =
   /** These objects hold deleted rows whose UNDELETE window has passed. */
   | { readonly kind: 'forget'; readonly keys: readonly string[] }
   | { readonly kind: 'seal'; readonly why: 'frozen' | 'retention' | 'late' | 'misplaced' }
-  | { readonly kind: 'cut'; readonly parts: number }
+  | { readonly kind: 'cut'; readonly parts: number; readonly notBefore?: Nanos }
+  /** End the stripes of which this tile is a last one. */
+  | { readonly kind: 'unite' }
   /** Divide a tile that is being written, and that has rows on both sides of this time. */
   | { readonly kind: 'detach'; readonly at: Nanos }
   | { readonly kind: 'divide'; readonly cuts: readonly Nanos[] }
@@ -83,7 +86,7 @@ export interface Times {
   readonly expiryNow: Nanos;
 }
 
-export interface TileFacts extends Times, WindowFacts {
+export interface TileFacts extends Times, WindowFacts, StripeFacts {
   /** Present if the table has materialized views. `declared` is its retention without them. */
   readonly views?:
     | { readonly declared: Retention; needs(tile: Tile, times: MsRange): boolean }
@@ -94,8 +97,6 @@ export interface TileFacts extends Times, WindowFacts {
    * Returns how long the generation has been taking writes, in nanoseconds of the table's clock.
    */
   ageOf(generation: GenerationId): bigint;
-  /** Returns the generation's ingest rate in rows per second. */
-  rateOf(generation: GenerationId): number;
   /** These return the tiles above and below in time whose union with this one is a rectangle. */
   neighbourOf(tile: TileId): Tile | undefined;
   neighbourBelow(tile: TileId): Tile | undefined;
@@ -156,7 +157,7 @@ export function nextTileTask(tile: Tile, facts: TileFacts): TileTask | undefined
       windowTask(tile, facts)
     );
   }
-  return deletionListTask(tile) ?? coldTask(tile, facts);
+  return deletionListTask(tile) ?? coldStripeTask(tile, facts) ?? coldTask(tile, facts);
 }
 
 /** Removes expired rows from a tile that ends much later, or never. */
@@ -218,8 +219,10 @@ export function deadlinesOf(tile: Tile, facts: TileFacts): TileDeadlines {
   const ends = [rectangle.timeHi, ...times.map((time) => time + 1n)];
   const isOverdue = oldest.some((time) => time + overdueAge <= facts.expiryNow);
   const isAhead = extent !== undefined && isFuture(extent.newest, facts);
+  const isStripe = Boolean(facts.stripesBeside?.(tile.id).length);
   const waitsForAge =
-    (isOverdue || isAhead || ends.some((end) => end <= memory)) && !isOld(tile, active, facts);
+    (isOverdue || isAhead || isStripe || ends.some((end) => end <= memory)) &&
+    !isOld(tile, active, facts);
   return {
     retention: earliest(ends.filter((end) => end > memory).map((end) => now + end - memory)),
     lateAge: waitsForAge ? ageMax(tile, active, facts) - facts.ageOf(active) : undefined,
@@ -286,11 +289,13 @@ function hotTask(tile: Tile, active: GenerationId, facts: TileFacts): TileTask |
   const { settings } = facts;
   const usage = facts.usageOf(active);
   const { rows, bytes } = usage;
+  const stripeTask = () =>
+    isOld(tile, active, facts) ? slowStripeTask(tile, active, facts) : undefined;
   if (rows === 0) {
     // Views count the whole tile as changing while it has a generation, even one without rows.
     const isIdle =
       facts.views && tile.rectangle.timeLo < horizons(facts).memory && isOld(tile, active, facts);
-    return isIdle ? { kind: 'seal', why: 'late' } : undefined;
+    return isIdle ? { kind: 'seal', why: 'late' } : stripeTask();
   }
   const extent = facts.extentOf(active);
   if (extent === undefined) return undefined;
@@ -312,7 +317,7 @@ function hotTask(tile: Tile, active: GenerationId, facts: TileFacts): TileTask |
   // A cut does not help if rows keep arriving below the newest one; only a seal does.
   const isOverfull = fullness >= 2;
   const isLate = tile.objects.length > 0 && extent.oldest < memory && isOld(tile, active, facts);
-  return isOverfull || isLate ? { kind: 'seal', why: 'late' } : undefined;
+  return isOverfull || isLate ? { kind: 'seal', why: 'late' } : stripeTask();
 }
 
 /**

@@ -61,7 +61,7 @@ export function tileSettings({
     wideBytesMax: Math.min(DEFAULTS.wideBytesMax * Math.max(1, scale), storeBytesMax / 3),
     sparseBytesMax: Math.min(DEFAULTS.sparseBytesMax, storeBytesMax * SPARSE_STORE_SHARE),
     rowsPerSecondMax: DEFAULTS.rowsPerSecondMax * scale,
-    splitPartsMax: shards === 1 ? 1 : DEFAULTS.splitPartsMax,
+    splitPartsMax: shards === 1 ? 1 : Math.max(shards, DEFAULTS.splitPartsMax),
     objectRowsMax: Math.ceil(DEFAULTS.objectRowsMax * scale),
   };
 }

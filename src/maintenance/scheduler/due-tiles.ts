@@ -51,7 +51,6 @@ export interface DueTilesOptions {
   readonly clock: Clock;
   readonly expiry: Pick<ExpiryClock, 'now' | 'keep'>;
   readonly isOwned: (tile: TileId) => boolean;
-  /** Whether some members would undo re-tiling, or misread the expiry of a view's source. */
   /** Called for a tile that is gone, or has no task for this process. */
   readonly onIdle: (tile: TileId) => void;
   /** Called if the policy throws. The tile is examined again only after an event or a backoff. */
@@ -88,6 +87,8 @@ export class DueTiles {
   readonly #growth = new Map<TileId, { readonly newest: bigint; readonly at: Nanos }>();
   /** Whether re-tiling was allowed when the tiles were last examined. */
   #isRetiling = true;
+  /** The same for the end of stripes. */
+  #endsStripes = true;
 
   constructor(options: DueTilesOptions) {
     this.#options = options;
@@ -196,9 +197,10 @@ export class DueTiles {
 
   #followUpgrade(): void {
     const { catalog } = this.#options;
-    const wasRetiling = this.#isRetiling;
+    const [wasRetiling, endedStripes] = [this.#isRetiling, this.#endsStripes];
     this.#isRetiling = catalog.compatibility.allows('retiling');
-    if (this.#isRetiling && !wasRetiling)
+    this.#endsStripes = catalog.compatibility.allows('ended-stripes');
+    if ((this.#isRetiling && !wasRetiling) || (this.#endsStripes && !endedStripes))
       for (const id of catalog.state.tables.keys()) this.#reset(id);
   }
 
@@ -221,9 +223,15 @@ export class DueTiles {
       this.#unexamined.add(id);
       const tile = tiles.tile(id);
       if (tile === undefined) continue;
-      // Its neighbours in time may now be merged with it.
-      for (const time of [tile.rectangle.timeLo - 1n, tile.rectangle.timeHi]) {
-        const neighbour = tiles.at(tile.table, tile.rectangle.spaceLo, time);
+      // Its neighbours may now be merged with it.
+      const { spaceLo, timeLo, timeHi } = tile.rectangle;
+      const points = [
+        [spaceLo, timeLo - 1n],
+        [spaceLo, timeHi],
+        [spaceLo - 1n, timeLo],
+      ] as const;
+      for (const [space, time] of points) {
+        const neighbour = tiles.at(tile.table, space, time);
         if (neighbour !== undefined) this.#unexamined.add(neighbour.id);
       }
     }
@@ -351,6 +359,8 @@ export class DueTiles {
       rateOf: (generation) => this.#stats.rateOf(generation),
       neighbourOf: (id) => tiles.above(tileOf(id)),
       neighbourBelow: (id) => tiles.below(tileOf(id)),
+      neighbourBeside: (id) => tiles.beside(tileOf(id)),
+      stripesBeside: this.#endsStripes ? (id) => tiles.stripesBeside(tileOf(id)) : undefined,
     };
   }
 

@@ -17,6 +17,7 @@ const URGENCY: readonly Kind[] = [
   'seal',
   'detach',
   'cut',
+  'unite',
   'trim',
   'divide',
   'merge',

@@ -231,7 +231,11 @@ export class TileScheduler {
     }
     await Promise.all(
       tasks.map(([id, task]) =>
-        this.#runTask(id, task.kind, rests && workers === 0, () => this.#work.run(id, task)),
+        this.#runTask(id, task.kind, rests && workers === 0, async () => {
+          // A cut holds writes, which must not wait while the metadata log elects a leader.
+          if (task.kind === 'cut') await this.#options.catalog.catchUp();
+          await this.#work.run(id, task);
+        }),
       ),
     );
     return true;

@@ -9,7 +9,7 @@
  *   forget   commit: objects of deleted rows leave the tile
  *   compact  staging files ─► objects ─► commit
  *   retile   like compact, but divides the rows by series key
- *   divide, merge   commit
+ *   divide, merge, unite   commit
  *   detach   seal ─► split objects at a time ─► hold writes ─► seal ─► commit a division
  *   join     seal ─► hold writes ─► seal ─► commit a merge
  *
@@ -30,7 +30,7 @@ import { readSetOf } from '../../catalog/api.ts';
 import { type Timers, within } from '../../host/timers.ts';
 import type { Ingest } from '../../ingest/api.ts';
 import type { TileSnapshot } from '../../memory/api.ts';
-import { generationsOf, type Slot, storedIn, type Tile } from '../../tiles/api.ts';
+import { earliestEndOf, generationsOf, type Slot, storedIn, type Tile } from '../../tiles/api.ts';
 import { expiredTimes } from '../expiry/expired-times.ts';
 import {
   ObjectReplacer,
@@ -87,7 +87,9 @@ export class TileWork {
   async run(id: TileId, task: TileTask): Promise<void> {
     switch (task.kind) {
       case 'cut':
-        return await this.#cut(id, task.parts);
+        return await this.#cut(id, task.parts, task.notBefore);
+      case 'unite':
+        return await this.#unite(id);
       case 'seal':
         return await this.seal(id);
       case 'expire':
@@ -278,16 +280,29 @@ export class TileWork {
   }
 
   /** Cuts the tile above its newest row, including rows of writes in flight. */
-  async #cut(id: TileId, parts: number): Promise<void> {
+  async #cut(id: TileId, parts: number, notBefore?: Nanos): Promise<void> {
     const { catalog, ingest, memory, reached } = this.#options;
     await ingest.holding(id, async () => {
       const active = catalog.state.tiles.tile(id)?.active;
       if (active === undefined) return;
       memory.rejectQueuedWrites(active);
       const spaceCuts = parts > 1 ? memory.spaceCuts(active, parts) : [];
-      await this.#commits.commit(id, (state) => cutRecord(state, memory, { id, spaceCuts }));
+      await this.#commits.commit(id, (state) =>
+        cutRecord(state, memory, { id, spaceCuts, notBefore }),
+      );
     });
     reached('cut: recorded');
+  }
+
+  async #unite(id: TileId): Promise<void> {
+    await this.#commits.commit(id, ({ tiles: index, next }) => {
+      const last = index.stripesBeside(index.tile(id)!);
+      const at = earliestEndOf(last);
+      if (at === undefined || !this.#options.catalog.compatibility.allows('ended-stripes'))
+        return undefined;
+      const tiles = last.map((tile) => tile!.id);
+      return { kind: 'stripes-ended', tiles, at: String(at), above: next.tile };
+    });
   }
 
   /** The policy picks the task again if the tile has more than one record can remove. */
@@ -403,8 +418,12 @@ export class TileWork {
   async #merge(a: TileId, b: TileId, owned = a): Promise<boolean> {
     const isMerged = await this.#commits.commit(owned, ({ tiles }) => {
       const [low, high] = [tiles.tile(a), tiles.tile(b)];
-      if (!(low && high) || tiles.above(low) !== high) return undefined;
+      if (!(low && high) || (tiles.above(low) !== high && tiles.beside(low) !== high))
+        return undefined;
       if (low.frozen.length + generationsOf(high).length > 0) return undefined;
+      const isInSpace = low.rectangle.spaceLo !== high.rectangle.spaceLo;
+      if (isInSpace && storedIn(low).length + storedIn(high).length + generationsOf(low).length > 0)
+        return undefined;
       if (low.active === undefined) return { kind: 'tiles-merged', a, b };
       if (!this.#options.catalog.compatibility.allows('retiling')) return undefined;
       return { kind: 'tiles-merged', a, b, freezes: true };

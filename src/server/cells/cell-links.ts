@@ -5,25 +5,44 @@ import { assertDefined } from '../../base/assert.ts';
 import { KEY_LOOKUP_MS_MAX } from '../../base/limits/cells.ts';
 import {
   type CallCell,
-  CELL_TOKEN_HEADER,
   type Cell,
   type CellDirectory,
+  CellSecrets,
   cellClient,
-  cellToken,
   UserKeys,
 } from '../../cells/api.ts';
-import type { Credentials } from '../../host/credentials.ts';
-import { httpPost } from '../../host/network/http-post.ts';
+import { type Credentials, parseCredentials } from '../../host/credentials.ts';
+import { followFiles } from '../../host/files/followed-file.ts';
+import { nodeDisk } from '../../host/files/node-disk.ts';
+import type { Logger } from '../../host/logger.ts';
+import { type HttpPost, httpPost } from '../../host/network/http-post.ts';
 import type { Outgoing } from '../../host/network/outgoing.ts';
 import { systemTimers as timers } from '../../host/timers.ts';
 import { accountOfActiveKey } from '../network/endpoints.ts';
 
+/** Returns the secrets of the credentials file, which follow it for as long as the process runs. */
+export function followCellSecrets(credentials: Credentials, logger: Logger): CellSecrets {
+  const secrets = new CellSecrets(credentials);
+  const { file } = credentials;
+  const failed = (err: unknown) =>
+    logger.error({ err }, 'the credentials file cannot be used; keeping the secrets of the cells');
+  const changed = ([text = '']: readonly string[]): void => {
+    try {
+      secrets.replace(parseCredentials(text, file!));
+    } catch (error) {
+      failed(error);
+    }
+  };
+  if (file) followFiles({ disk: nodeDisk, timers, paths: [file], texts: [], changed, failed });
+  return secrets;
+}
+
 export function cellClients(
   outgoing: Outgoing,
-  { keys }: Credentials,
+  secrets: CellSecrets,
   timeoutMs: number,
 ): (cell: Cell) => CallCell {
-  const post = httpPost(outgoing, { [CELL_TOKEN_HEADER]: cellToken(keys) });
+  const post: HttpPost = (...request) => httpPost(outgoing, secrets.headers)(...request);
   return ({ addresses }) =>
     cellClient(post, assertDefined(addresses, 'an address').ingest.origin, () =>
       AbortSignal.timeout(timeoutMs),
@@ -33,11 +52,11 @@ export function cellClients(
 export function newCellForwarder(deps: {
   readonly cells: CellDirectory;
   readonly callers: Callers;
-  readonly credentials: Credentials;
+  readonly secrets: CellSecrets;
   readonly outgoing: Outgoing;
 }): CellForwarder {
-  const { cells, callers, credentials, outgoing } = deps;
-  const clientOf = cellClients(outgoing, credentials, KEY_LOOKUP_MS_MAX);
+  const { cells, callers, secrets, outgoing } = deps;
+  const clientOf = cellClients(outgoing, secrets, KEY_LOOKUP_MS_MAX);
   const others = () =>
     [...cells.all.values()].filter(({ name }) => name !== cells.localCell).map(clientOf);
   const accountOf = (key: string) => accountOfActiveKey(callers, key);

@@ -7,15 +7,18 @@ import {
   cellService,
   hasOpenWrites,
   startMoveUpkeep,
-  watchOtherCells,
+  type WritesQuestion,
 } from '../../cells/api.ts';
 import type { ServerDeps } from '../deps.ts';
+import { cellMetrics } from '../metrics.ts';
 import { isFirst, runningMembers } from '../storage/rows.ts';
 import type { Storage } from '../storage/storage.ts';
 import type { Stores } from '../storage/stores.ts';
 
 export interface Moves {
   readonly service: CellApi;
+  /** Resolves when the other cells have been asked about their accounts for the first time. */
+  readonly compared: Promise<unknown>;
   stop(): Promise<unknown>;
 }
 
@@ -26,7 +29,7 @@ interface MovesOptions {
 }
 
 export function startMoves(
-  { config, platform, logger }: ServerDeps,
+  { config, platform, logger, registry }: ServerDeps,
   { objects, cluster }: Storage,
   stores: Stores,
   { cells, accountOf, callCell }: MovesOptions,
@@ -48,17 +51,24 @@ export function startMoves(
       members: runningMembers(rows).length,
       memoryShare: rows.memory.usage().usedBytes / config.memoryStoreBytesMax,
     }),
-    isWriting: async (accountId: string) =>
+    isWriting: (question: WritesQuestion) =>
       cluster
-        ? hasOpenWrites(cluster.bus, runningMembers(rows), accountId)
-        : cells.openWrites.has(accountId),
+        ? hasOpenWrites(cluster.bus, runningMembers(rows), question)
+        : cells.openWrites.lasts(question, timers),
     catalogBarrier: async () => await rows.catalogBarrier?.pass(),
     isOurs: () => isFirst(rows.memory),
   };
+  const clients = () => {
+    const others = [...cells.all.values()].filter(({ name }) => name !== cells.localCell);
+    return new Map(others.flatMap((cell) => (callCell ? [[cell.name, callCell(cell)]] : [])));
+  };
+  const compared = cells.others.watch(clients, timers);
   const stops = [
     startMoveUpkeep(deps),
-    callCell && watchOtherCells({ cells, callCell, timers }),
-    cluster && cells.openWrites.serve(cluster.bus, rows.name),
+    () => compared.then((stop) => stop()),
+    cluster && cells.openWrites.serve(cluster.bus, rows.name, timers),
   ];
-  return { service: cellService(deps), stop: () => Promise.all(stops.map((stop) => stop?.())) };
+  cellMetrics(registry, cells);
+  const stop = () => Promise.all(stops.map((each) => each?.()));
+  return { service: cellService(deps), compared, stop };
 }

@@ -17,8 +17,14 @@ import {
   TimestreamEndpoint,
 } from '../../api/api.ts';
 import { CONNECTIONS_MAX, CONNECTIONS_SHARE_MAX } from '../../base/limits/requests.ts';
+import { UnusableDependency } from '../../base/unusable-dependency.ts';
 import { systemClock } from '../../host/clock.ts';
-import { type ClusterConfig, type Config, isLoopback } from '../../host/config/config.ts';
+import {
+  type ClusterConfig,
+  type Config,
+  isLoopback,
+  isWildcard,
+} from '../../host/config/config.ts';
 import {
   type Credentials,
   openCredentials,
@@ -115,11 +121,22 @@ export function newHttpServer(
   });
 }
 
-/** The identity that this member advertises. With a certificate, its URL is always HTTPS. */
-export function memberOf({ member, memberUrl, zone }: ClusterConfig, url: string) {
-  const isSecure = url.startsWith('https:');
-  const reached = (isSecure ? memberUrl?.replace(/^http:/, 'https:') : memberUrl) ?? url;
-  return { name: member ?? new URL(reached).host, zone, url: reached };
+/**
+ * The identity that this member advertises. With a certificate, its URL is always HTTPS. Throws
+ * UnusableDependency if it has no address that others could use.
+ */
+export function memberOf({ member, memberUrl, advertisedHost, zone }: ClusterConfig, url: string) {
+  const scheme = url.startsWith('https:') ? 'https' : 'http';
+  const port = Number(url.slice(url.lastIndexOf(':') + 1));
+  const given = scheme === 'https' ? memberUrl?.replace(/^http:/, 'https:') : memberUrl;
+  const reached = given ?? (advertisedHost ? urlOf(scheme, advertisedHost, port) : url);
+  const { host, hostname } = new URL(reached);
+  if (isWildcard(hostname)) {
+    throw new UnusableDependency(
+      `other processes cannot reach this one at ${reached}; give its address with --member-url`,
+    );
+  }
+  return { name: member ?? host, zone, url: reached };
 }
 
 /** Starts listening, and returns the port and the URL for local clients. */

@@ -11,7 +11,7 @@ import { credentialsFileOf, readCredentials } from '../../host/credentials.ts';
 import type { Logger } from '../../host/logger.ts';
 import { createRegistry } from '../../host/metrics/metrics.ts';
 import { VERSION } from '../../host/process/version.ts';
-import { newCellForwarder } from '../cells/cell-links.ts';
+import { followCellSecrets, newCellForwarder } from '../cells/cell-links.ts';
 import { openCells } from '../cells/cells.ts';
 import { openCertificates } from '../network/certificate.ts';
 import {
@@ -48,7 +48,8 @@ export async function startDiscovery(config: Config, logger: Logger): Promise<Di
     const certificates = openCertificates(config, logger);
     const cells = await openCells(config, logger);
     const outgoing = newOutgoing({ config, certificates, logger });
-    const { divert, defaultRoute } = newCellForwarder({ cells, callers, credentials, outgoing });
+    const secrets = followCellSecrets(credentials, logger);
+    const { divert, defaultRoute } = newCellForwarder({ cells, callers, secrets, outgoing });
     const routes = [...discoveryRouteTable({ timestream, monitoring }), defaultRoute];
     const httpServer = newHttpServer(
       { certificates, logger, registry, divert },

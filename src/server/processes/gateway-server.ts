@@ -16,6 +16,7 @@ import { systemClock } from '../../host/clock.ts';
 import type { Config } from '../../host/config/config.ts';
 import type { Logger } from '../../host/logger.ts';
 import { createRegistry } from '../../host/metrics/metrics.ts';
+import { httpPost } from '../../host/network/http-post.ts';
 import { VERSION } from '../../host/process/version.ts';
 import { systemTimers } from '../../host/timers.ts';
 import { gatewayMetrics } from '../../http/metrics.ts';
@@ -61,12 +62,13 @@ async function start(config: Config, logger: Logger): Promise<GatewayServer> {
     ...(zone && { near: zone }),
   });
   const bus = new NatsBus(connection, space);
-  const members = new MemberChoice({ bus, clock, timers, zone });
   const registry = createRegistry();
   const outgoing = newOutgoing(deps);
+  const members = new MemberChoice({ bus, clock, timers, zone, post: httpPost(outgoing) });
   const metrics = gatewayMetrics(registry);
   const gateway = new Gateway({ members, clock, timers, outgoing, metrics });
   const readiness = new Readiness();
+  readiness.require(() => (members.canServe ? undefined : 'this gateway reaches no ready member'));
   const monitoring = operateRoutes({ readiness, registry, clock, version: VERSION });
   const routes = gatewayRouteTable({ monitoring, proxy: gateway });
   const httpServer = newHttpServer({ certificates, logger, registry }, routes);

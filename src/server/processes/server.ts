@@ -15,16 +15,17 @@ import {
   type ResettableServer,
 } from '../../api/admin/api.ts';
 import { KEY_LOOKUP_MS_MAX } from '../../base/limits/cells.ts';
+import type { CellSecrets } from '../../cells/api.ts';
 import { ManualClock, systemClock } from '../../host/clock.ts';
 import type { Config } from '../../host/config/config.ts';
-import type { AccessKey, Credentials } from '../../host/credentials.ts';
+import type { AccessKey } from '../../host/credentials.ts';
 import type { Logger } from '../../host/logger.ts';
 import { VERSION } from '../../host/process/version.ts';
 import type { OwnCertificate } from '../../host/tls/certificate.ts';
 import type { Exchange } from '../../http/exchange.ts';
 import type { RecoverySummary } from '../../memory/api.ts';
 import { checkClusterBackup, prepareDataDirectory } from '../backup/backup-at-start.ts';
-import { cellClients, newCellForwarder } from '../cells/cell-links.ts';
+import { cellClients, followCellSecrets, newCellForwarder } from '../cells/cell-links.ts';
 import { openCells } from '../cells/cells.ts';
 import type { ServerDeps } from '../deps.ts';
 import {
@@ -34,6 +35,7 @@ import {
   type StopOutcome,
   startMember,
 } from '../member.ts';
+import { withAdvertisedHost } from '../network/advertised-host.ts';
 import {
   credentialsOf,
   listenAt,
@@ -70,19 +72,21 @@ export interface RunningServer {
 const DRAIN_MS_MAX = 10_000;
 
 /** Resolves when the server can serve. Throws StartFailure. */
-export async function startServer(config: Config, logger: Logger): Promise<RunningServer> {
+export async function startServer(given: Config, logger: Logger): Promise<RunningServer> {
+  const config = await withAdvertisedHost(given);
   const dataDir = resolve(config.dataDir);
   try {
     const context = nodeDeps(config, logger);
     const cells = await openCells(config, logger);
     const storage = await openCheckedStorage(context, dataDir);
     const credentials = credentialsOf(config, dataDir);
-    const listen = (deps: ListenerDeps) => listenOnHttp(context, deps, credentials);
-    const callCell =
-      config.cell === undefined
-        ? undefined
-        : cellClients(newOutgoing(context), credentials, KEY_LOOKUP_MS_MAX);
-    const options = { parts: context, storage, credentials, cells, callCell, listen };
+    const secrets = config.cell === undefined ? undefined : followCellSecrets(credentials, logger);
+    const listen = (deps: ListenerDeps) => listenOnHttp(context, deps, secrets);
+    const otherCells = secrets && {
+      secrets,
+      callCell: cellClients(newOutgoing(context), secrets, KEY_LOOKUP_MS_MAX),
+    };
+    const options = { parts: context, storage, credentials, cells, otherCells, listen };
     const member = await startMember(options);
     const { listener, keys, recovered, stop } = member;
     const { url, port, certificate } = listener;
@@ -119,7 +123,7 @@ interface HttpListener extends Listener {
 async function listenOnHttp(
   context: ServerDeps,
   { callers, cells, serves, memberRoutes }: ListenerDeps,
-  credentials: Credentials,
+  secrets: CellSecrets | undefined,
 ): Promise<HttpListener> {
   const { config, clock, readiness, registry, logger } = context;
   const { region, cluster, inMemory } = config;
@@ -149,9 +153,7 @@ async function listenOnHttp(
   const routes = memberRouteTable(endpoints, { isAuthenticated: callers.secretOf !== undefined });
   const threads = new RequestThreads(context);
   const forwarder =
-    config.cell === undefined
-      ? undefined
-      : newCellForwarder({ cells, callers, credentials, outgoing: newOutgoing(context) });
+    secrets && newCellForwarder({ cells, callers, secrets, outgoing: newOutgoing(context) });
   // Until the catalog is open, the cell does not know which accounts have moved.
   const divert =
     forwarder &&

@@ -1,20 +1,22 @@
 /** Starts the process of a cluster worker: its storage, its HTTP listener, and server/worker.ts. */
 import { resolve } from 'node:path';
 import { operateRoutes, Readiness } from '../../api/admin/api.ts';
-import { type WorkerHandlers, workerRoutes } from '../../api/api.ts';
+import { type ServingPeer, type WorkerHandlers, workerRoutes } from '../../api/api.ts';
 import { assert } from '../../base/assert.ts';
-import { memberToken } from '../../cluster/api.ts';
+import { isSameToken, newMemberToken } from '../../cluster/api.ts';
 import { systemClock } from '../../host/clock.ts';
 import type { Config } from '../../host/config/config.ts';
 import type { Logger } from '../../host/logger.ts';
 import { createRegistry } from '../../host/metrics/metrics.ts';
 import { VERSION } from '../../host/process/version.ts';
 import { fatal } from '../deps.ts';
+import { withAdvertisedHost } from '../network/advertised-host.ts';
 import { type Certificates, openCertificates } from '../network/certificate.ts';
 import {
   callersOf,
   credentialsOf,
   listenAt,
+  memberOf,
   newHttpServer,
   newTimestreamEndpoint,
 } from '../network/endpoints.ts';
@@ -36,7 +38,8 @@ export interface WorkerServer {
 const DRAIN_MS_MAX = 10_000;
 
 /** Throws StartFailure. */
-export async function startWorker(config: Config, logger: Logger): Promise<WorkerServer> {
+export async function startWorker(given: Config, logger: Logger): Promise<WorkerServer> {
+  const config = await withAdvertisedHost(given);
   const { cluster, store } = config;
   assert(cluster !== undefined && store !== undefined, 'a worker is one of a cluster');
   const dataDir = resolve(config.dataDir);
@@ -75,15 +78,22 @@ async function startOn(storage: Storage, deps: ListeningDeps): Promise<WorkerSer
   const readiness = new Readiness();
   const credentials = credentialsOf(config, dataDir);
   const handlers: WorkerHandlers = {};
+  const token = newMemberToken(deps.platform.random);
+  const peer: ServingPeer = {
+    accepts: (given) => isSameToken(given, token),
+    name: undefined,
+    isReady: () => readiness.isReady,
+  };
   const timestream = newTimestreamEndpoint(config, callersOf(config, credentials, logger));
   const routes = workerRouteTable({
-    cluster: workerRoutes(handlers, memberToken(credentials.keys)),
+    cluster: workerRoutes(handlers, peer),
     monitoring: operateRoutes({ readiness, registry, clock: systemClock, version: VERSION }),
     timestream,
   });
   const httpServer = newHttpServer({ certificates, logger, registry }, routes, timestream);
   const { port, url } = await listenAt(httpServer, config);
-  const worker = await openWorker(deps, storage, { handlers, url });
+  peer.name = memberOf(config.cluster!, url).name;
+  const worker = await openWorker(deps, storage, { handlers, url, token });
   readiness.ready();
   logger.info({ port }, 'ready, as a worker');
   return {

@@ -14,15 +14,17 @@ export function watchClock(
 ): () => void {
   if (clockAheadMs === undefined) return () => {};
   let wasOff = false;
+  let reported: string | undefined;
+  readiness.require(() => reported);
   return platform.timers.every(CLOCK_POLL_MS, () => {
     const aheadMs = clockAheadMs();
     const problem = isSkewed(aheadMs) ? skewMessage(aheadMs) : undefined;
     // Require two consecutive polls: after a pause, a member may receive heartbeats late once.
     const isFound = problem !== undefined && wasOff;
     wasOff = problem !== undefined;
-    if (isFound && readiness.problem === undefined) logger.warn({ aheadMs }, problem);
-    if (!wasOff && readiness.problem !== undefined) logger.info('the clock is in sync again');
-    readiness.problem = isFound ? problem : undefined;
+    if (isFound && reported === undefined) logger.warn({ aheadMs }, problem);
+    if (!wasOff && reported !== undefined) logger.info('the clock is in sync again');
+    reported = isFound ? problem : undefined;
   });
 }
 

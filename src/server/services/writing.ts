@@ -4,6 +4,7 @@ import type { Callers } from '../../access/api.ts';
 import { TableRestores } from '../../backup/api.ts';
 import { NATS_USED_SHARE_MAX } from '../../base/limits/substrate.ts';
 import { BulkLoads, type BulkLoadsOptions, bulkLimits } from '../../bulk/api.ts';
+import type { CellDirectory } from '../../cells/api.ts';
 import { limitSeriesCaches } from '../../host/memory/series-cache-limits.ts';
 import { randomHex } from '../../host/random.ts';
 import { Ingest } from '../../ingest/api.ts';
@@ -59,6 +60,7 @@ export function openWriting(
   storage: Storage,
   stores: Stores & {
     readonly callers: Callers;
+    readonly cells: CellDirectory;
     readonly engine: QueryEngine;
     readonly objectCache: ObjectCache;
     readonly overlapFinder: Overlaps;
@@ -258,13 +260,21 @@ function newBulkLoads(
   });
 }
 
-function newErasures(context: ServerDeps, stores: Stores, scheduler: TileScheduler): Erasures {
+function newErasures(
+  context: ServerDeps,
+  stores: Stores & { readonly cells: CellDirectory },
+  scheduler: TileScheduler,
+): Erasures {
   const { name, memory, catalogBarrier } = stores.rows;
   return new Erasures({
     ...context,
     ...stores,
     memory,
     scheduler,
+    oldCopyIn(id) {
+      const table = stores.catalog.tableById(id);
+      return table && stores.cells.oldCopyIn(stores.catalog.forAccount(table.account).accountId);
+    },
     member: name,
     runningMembers: () => runningMembers(stores.rows),
     timers: context.platform.timers,

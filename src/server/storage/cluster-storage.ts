@@ -121,6 +121,7 @@ export async function clusterStorage(options: ClusterStorageOptions): Promise<St
     cluster: {
       bus,
       logs,
+      store: objects,
       natsState: () => state,
       ...(watermark && { backupWatermark: watermark }),
       ...watchServers(fetchServers, () => state),

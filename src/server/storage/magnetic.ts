@@ -16,6 +16,7 @@ import {
   storedFiles,
   type TileChanges,
 } from '../../catalog/api.ts';
+import { diskCacheBytes } from '../../host/config/config.ts';
 import type { Logger } from '../../host/logger.ts';
 import { cacheInHeap } from '../../host/memory/memory-budget.ts';
 import type { Registry } from '../../host/metrics/metrics.ts';
@@ -29,6 +30,7 @@ import {
 } from '../../magnetic/api.ts';
 import { trustedClock } from '../../maintenance/api.ts';
 import type { ServerDeps } from '../deps.ts';
+import type { DiskUsage } from '../platform.ts';
 import { METADATA_LOG } from './data-directory.ts';
 import type { Storage } from './storage.ts';
 
@@ -50,6 +52,7 @@ interface Dependencies {
   readonly catalog: Catalog;
   readonly metadata: Pick<CatalogMetadata, 'position'>;
   readonly metrics: MagneticMetrics;
+  readonly space: DiskUsage;
   /** Whether all members are known to check their commits against fences. */
   readonly areFencesHonored: () => boolean;
 }
@@ -66,7 +69,7 @@ export async function openMagneticStore(
   const magnetic = await MagneticStore.open({
     objects: storage.objects,
     directory: storage.magneticDir,
-    fileBytesMax: config.objectFilesBytesMax,
+    fileBytesMax: diskCacheBytes(config, dependencies.space.totalBytes),
     rangeLimits: platform.rangeLimits,
     timers,
     // Set-aside objects are deleted after a grace period, which a clock jump must not shorten.
@@ -84,6 +87,7 @@ export async function openMagneticStore(
       heldBytesMax: Math.min(MANIFESTS_IN_USE_BYTES_MAX, processBytesMax * MANIFESTS_IN_USE_SHARE),
     },
   });
+  if (magnetic.diskCache) await dependencies.space.shareWith(magnetic.diskCache);
   platform.memoryBudget?.add(cacheInHeap('manifest_cache', magnetic.manifests));
   const references = referencesOf(storage, dependencies);
   const reconcile = async () => logFindings(logger, await magnetic.collectGarbage(references));

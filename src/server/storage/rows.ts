@@ -9,11 +9,14 @@ import type { Catalog, MemberFormats } from '../../catalog/api.ts';
 import {
   CatalogBarrier,
   ClusterReaders,
+  forgetMember,
   isMeantFor,
   type KnownMember,
+  MemberHealth,
   Members,
   membersFor,
   memberTag,
+  missedBy,
   Peers,
   type PeersOptions,
   ReadBarrier,
@@ -22,6 +25,7 @@ import {
   ShardController,
   ShardLoads,
   ShardReplicas,
+  serveForgetting,
   WORKLOADS,
   WriteFence,
 } from '../../cluster/api.ts';
@@ -64,6 +68,12 @@ export interface Rows {
   commonFormat(): Promise<number>;
   /** Adds shards up to this total; undefined for a single server. */
   readonly raiseShardCount: ((total: number) => Promise<void>) | undefined;
+  /** Resolves with whether the member was known; undefined for a single server. */
+  readonly forgetMember: ((name: string) => Promise<boolean>) | undefined;
+  /** Whether a member of a release up to 0.6.0 has been heard, which needs the shared token. */
+  needsSharedToken(): boolean;
+  /** Returns why this member cannot serve now, if it cannot. */
+  problem(): string | undefined;
   /** Whether this process is the one that runs scheduled queries. */
   runsSchedules(): boolean;
   /** Describes the processes that store rows. */
@@ -137,6 +147,9 @@ export async function ownRows(
     formats: { self: report, present: [{ name: report.name, recordsFormat }], hasHeardAll: true },
     commonFormat: () => Promise.resolve(recordsFormat),
     raiseShardCount: undefined,
+    forgetMember: undefined,
+    needsSharedToken: () => false,
+    problem: () => undefined,
     runsSchedules: () => isFirst(memory),
     members: () => [report],
     clockAheadMs: undefined,
@@ -159,13 +172,13 @@ const LEAVE_MS_MAX = 5000;
 const NO_ROWS: RecoverySummary = { entries: 0, rows: 0, bytes: 0, skippedEntries: 0 };
 
 export interface SharedRowsOptions extends RowsOptions {
-  readonly self: { readonly name: string; readonly zone: string; readonly url: string };
+  readonly self: Readonly<Record<'name' | 'zone' | 'url' | 'token', string>>;
   readonly role: MemberRole;
   /** The number of shards that a new cluster gets. An existing one keeps its own. */
   readonly shards: number;
   readonly clock: Clock;
   readonly timers: Timers;
-  /** Sends requests to the other members, with the token by which they recognise this one. */
+  /** Sends requests to other processes, by default with the token that older releases expect. */
   readonly post: HttpPost;
   readonly takeHere: PeersOptions['takeHere'];
   readonly readHere: ReadFragments;
@@ -188,13 +201,15 @@ export async function shareRows(
     onLost: (shard) => sharing.scheduler.lost(shard),
   });
   const sharing = shareShards(substrate, { ...options, memory });
-  const { members, copies, scheduler, barrier, catalogBarrier, isHeld } = sharing;
+  const { members, health, copies, scheduler, barrier, catalogBarrier, isHeld } = sharing;
+  const { probes } = health;
+  const stopForgetting = serveForgetting(bus, members);
   clusterMetrics(registry, () =>
     usageOf({ shards: catalog.state.shards, memory, members, copies, natsServers, natsState }),
   );
   const fence = new WriteFence(bus, self.name);
   const pass = () => barrier.passAll();
-  const deps = { bus, clock, timers, members, post };
+  const deps = { bus, clock, timers, members, probes, post };
   const untilCurrent = () => catalogBarrier.untilCurrent();
   const others = new ClusterReaders({
     ...deps,
@@ -218,6 +233,9 @@ export async function shareRows(
     },
     raiseShardCount: (total) =>
       raiseShardCount(total, { catalog, members, logs, logName: shardLogName, untilOwned: pass }),
+    forgetMember: (name) => forgetMember(name, bus, members),
+    needsSharedToken: () => members.known.some(({ token }) => token === undefined),
+    problem: () => health.problem,
     runsSchedules: () => runsSchedules(members, memory),
     members: () => members.all.map(reportOf),
     clockAheadMs: () => members.clockAheadMs,
@@ -228,7 +246,7 @@ export async function shareRows(
       ofMembers: () => members.trustedTimes,
     },
     written: { changeToken: () => changeTokenOf(members, clock), ends: pass },
-    peers: new Peers({ members, catalog, timers, fence, post, takeHere }),
+    peers: new Peers({ ...deps, catalog, fence, takeHere }),
     idPrefix: memberTag(self.name),
     async recover({ onProgress }) {
       openGenerations(memory, catalog);
@@ -239,7 +257,7 @@ export async function shareRows(
       while (!copies.isComplete || !(await isPassed(pass()))) {
         onProgress?.({ ...NO_ROWS, rows: memory.usage().rows });
         await timers.sleep(SHARD_WATCH_MS);
-        members.requireOwnName();
+        members.requireOwnIdentity();
       }
       members.started();
       return { ...NO_ROWS, rows: memory.usage().rows };
@@ -248,6 +266,8 @@ export async function shareRows(
     async close() {
       barrier.stop();
       catalogBarrier.stop();
+      stopForgetting();
+      health.stop();
       members.stop();
       others.stop();
       fence.stop();
@@ -259,10 +279,10 @@ export async function shareRows(
 
 /** Builds membership tracking, shard ownership, replication, and the read barriers. */
 function shareShards(
-  { bus, logs, metadataZone }: ClusterSubstrate,
+  { bus, logs, metadataZone, store }: ClusterSubstrate,
   options: SharedRowsOptions & { readonly memory: MemoryStore & SealedTiles },
 ) {
-  const { memory, catalog, self, role, logger, clock, timers } = options;
+  const { memory, catalog, self, role, logger, clock, timers, post } = options;
   let copies: ShardReplicas | undefined;
   const isHeld = (shard: ShardId): boolean => copies?.isHeld(shard) === true;
   const all = () => allShards(catalog.state);
@@ -290,7 +310,7 @@ function shareShards(
   const isAnnounced = (shard: ShardId): Promise<boolean> => barrier.isAnnounced(shard);
   const scheduler = new ShardController({
     catalog,
-    metadataZone,
+    metadataZone: () => health.metadataZone,
     onDiverged,
     isAnnounced,
     ...deps,
@@ -307,7 +327,9 @@ function shareShards(
     isOurs: (shard, agoMs) => scheduler.isOurs(shard, agoMs),
     untilCurrent: () => catalogBarrier.untilCurrent(),
   });
-  return { members, copies: ownCopies, scheduler, barrier, catalogBarrier, isHeld };
+  const askOwners = () => barrier.passAll();
+  const health = new MemberHealth({ ...deps, catalog, post, metadataZone, store, askOwners });
+  return { members, health, copies: ownCopies, scheduler, barrier, catalogBarrier, isHeld };
 }
 
 /**
@@ -353,6 +375,7 @@ function usageOf({
   );
   return {
     clockAheadMs: members.clockAheadMs,
+    missedBy: self.health?.faults ? missedBy(self, members.others) : [],
     members: byZone,
     membersByRole: new Map(byRole),
     isRoleSuspended: members.find(self.name)?.role !== self.role,

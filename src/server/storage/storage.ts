@@ -10,6 +10,7 @@ import {
   readLocalProgress,
   TimestampIndex,
 } from '../../backup/api.ts';
+import type { ProbedStore } from '../../cluster/api.ts';
 import { systemClock } from '../../host/clock.ts';
 import { lockDirectory } from '../../host/files/directory-lock.ts';
 import { type Disk, ifMissing, makeDurableDirectory } from '../../host/files/disk.ts';
@@ -57,6 +58,7 @@ import {
 
 /** What the members of a cluster share, in addition to logs and objects. */
 export interface ClusterSubstrate {
+  readonly store: ProbedStore;
   readonly bus: Bus;
   readonly logs: FollowedLogs;
   /** The zone whose loss would stop the metadata for some seconds; undefined when not known. */

@@ -43,6 +43,8 @@ export interface Stores {
 
 interface MemberOptions extends Pick<SharedRowsOptions, 'takeHere' | 'readHere'> {
   readonly token: string;
+  /** The token for members of releases up to 0.6.0. */
+  readonly sharedToken: string;
   readonly url: string;
   readonly disk: DiskUsage;
   readonly storeRule: StoreRule | undefined;
@@ -74,6 +76,7 @@ export async function openStores(
     catalog,
     metadata,
     metrics,
+    space: member.disk,
     areFencesHonored: () => formats !== undefined && catalog.compatibility.allows('commit-fences'),
   });
   const { buckets, ownBuckets, close } = await openBuckets(deps, storage, {
@@ -123,12 +126,12 @@ function openRows(
   return shareRows(storage.cluster, {
     ...options,
     ...cluster,
-    self: memberOf(cluster, member.url),
+    self: { ...memberOf(cluster, member.url), token: member.token },
     role: cluster.role === 'ingest' || cluster.role === 'query' ? cluster.role : 'all',
     // Membership uses the system clock, even if the user-facing clock is manual.
     clock: platform.clock,
     timers: platform.timers,
-    post: platform.memberClient({ [MEMBER_TOKEN_HEADER]: member.token }),
+    post: platform.memberClient({ [MEMBER_TOKEN_HEADER]: member.sharedToken }),
   });
 }
 

@@ -57,6 +57,8 @@ export interface PutRequest {
   readonly bucket: string;
   readonly key: string;
   readonly headers?: FileHeaders;
+  /** For a copy, the time of modification that is reported instead of the file's own. */
+  readonly originalMs?: number | undefined;
   /** Precondition check. Receives the existing file, and throws to abort the put or delete. */
   readonly admit?: (present: FileMetadata | undefined) => void;
 }
@@ -193,14 +195,14 @@ export class DirectoryBuckets implements Buckets {
 
   /** Moves a staging file into a bucket, which must exist. Always consumes the staging file. */
   async place(staged: StagedFile, request: PutRequest): Promise<FileMetadata> {
-    const { bucket, key, headers = {}, admit } = request;
+    const { bucket, key, headers = {}, originalMs, admit } = request;
     let stagedSidecar: StagedFile | undefined;
     try {
       const path = this.#path(bucket, key);
       await this.requireBucket(bucket);
       const { etag, bytes, modifiedMs } = staged;
       const note = { etag, bytes, modifiedMs, headers };
-      const sidecar = await this.staging.of([encodeSidecar(note)]);
+      const sidecar = await this.staging.of([encodeSidecar({ ...note, originalMs })]);
       stagedSidecar = sidecar;
       await this.#directories.ensure(parentDirectory(sidecarPath(path)));
       await this.#queue.run(path, async () => {

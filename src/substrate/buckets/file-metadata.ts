@@ -30,6 +30,11 @@ export interface FileMetadata {
   readonly headers: FileHeaders;
 }
 
+interface Sidecar extends FileMetadata {
+  /** If present, it is reported as `modifiedMs`. */
+  readonly originalMs?: number | undefined;
+}
+
 const VERSION = 1;
 const NO_HEADERS: FileHeaders = {};
 
@@ -37,7 +42,7 @@ export function sidecarPath(path: string): string {
   return `${parentDirectory(path)}/.about${path.slice(path.lastIndexOf('/'))}`;
 }
 
-export function encodeSidecar(metadata: FileMetadata): Uint8Array {
+export function encodeSidecar(metadata: Sidecar): Uint8Array {
   return new TextEncoder().encode(JSON.stringify({ version: VERSION, ...metadata }));
 }
 
@@ -48,16 +53,17 @@ export async function readFileMetadata(
 ): Promise<FileMetadata> {
   const [bytes, modifiedMs] = [await file.size(), await file.modifiedMs()];
   const stored = await readSidecar(disk, sidecarPath(path));
-  if (stored?.bytes === bytes && stored.modifiedMs === modifiedMs) return stored;
+  if (stored?.bytes === bytes && stored.modifiedMs === modifiedMs)
+    return { ...stored, modifiedMs: stored.originalMs ?? modifiedMs };
   const digest = createHash('md5').update(`${bytes} ${modifiedMs}`).digest('hex');
   return { etag: `${digest}-1`, bytes, modifiedMs, headers: NO_HEADERS };
 }
 
-async function readSidecar(disk: Disk, path: string): Promise<FileMetadata | undefined> {
+async function readSidecar(disk: Disk, path: string): Promise<Sidecar | undefined> {
   const text = await readWhole(disk, path).catch(ifMissing);
   if (text === undefined) return undefined;
   try {
-    const metadata = JSON.parse(new TextDecoder().decode(text)) as FileMetadata & {
+    const metadata = JSON.parse(new TextDecoder().decode(text)) as Sidecar & {
       version: number;
     };
     return metadata.version === VERSION ? metadata : undefined;

@@ -65,6 +65,7 @@ const PRECONDITION_FAILED = 412;
 const NOT_IMPLEMENTED = 501;
 /** The name is hidden, so it cannot be the key of an object. */
 const PROBE = '.probe';
+const ABSENT = 'absent';
 
 export class S3Objects implements ReplaceableObjects {
   readonly #options: S3ObjectsOptions;
@@ -87,7 +88,7 @@ export class S3Objects implements ReplaceableObjects {
         await requirePermission(options, 's3:ListBucket', () => objects.list('').next());
         return objects;
       }
-      await requirePermission(options, 's3:PutObject', () => objects.#probe());
+      await requirePermission(options, 's3:PutObject', () => objects.#testConditionalPut());
       await checkBucketPermissions({ requests, bucket, prefix, name: objects.#name(PROBE) });
     } catch (error) {
       objects.close();
@@ -233,6 +234,16 @@ export class S3Objects implements ReplaceableObjects {
     return undefined;
   }
 
+  /** Whether the last request got no answer from the store. */
+  get isFailing(): boolean {
+    return this.#requests.isFailing;
+  }
+
+  /** Resolves when the store has answered a read, whatever it has found. */
+  async probe(signal: AbortSignal): Promise<void> {
+    await this.getRange(ABSENT, 0, 1, signal);
+  }
+
   /** Closes the connections. */
   close(): void {
     this.#requests.close();
@@ -321,7 +332,7 @@ export class S3Objects implements ReplaceableObjects {
    * Tests whether the store honours conditional puts, because some ignore the condition. Leaves the
    * probe object behind.
    */
-  async #probe(): Promise<void> {
+  async #testConditionalPut(): Promise<void> {
     const target = this.#newTarget(PROBE);
     try {
       await this.#put(target, new Uint8Array(0), { IfNoneMatch: '*' });

@@ -67,6 +67,8 @@ export class S3Requests {
   readonly client: S3Client;
   /** Limits the parts of all multipart uploads that are in memory. */
   readonly parts = new Semaphore(OBJECT_PARTS_AT_ONCE_MAX);
+  /** Whether the last attempt of any request got no answer from the store itself. */
+  isFailing = false;
   readonly #uploadClient: S3Client;
   readonly #timers: Timers;
 
@@ -91,8 +93,12 @@ export class S3Requests {
     try {
       for (let failures = 0; ; failures++) {
         try {
-          return await attempt();
+          const result = await attempt();
+          this.isFailing = false;
+          return result;
         } catch (error) {
+          const hasAnswered = errorStatusOf(error) && !(error instanceof UnverifiedResponse);
+          if (hasAnswered || isTransient(error)) this.isFailing = !hasAnswered;
           if (isLate || !isTransient(error)) throw error;
         }
         await this.#timers.sleep(backoffDelayMs(DELAYS, failures));

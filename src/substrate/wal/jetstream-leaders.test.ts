@@ -19,7 +19,7 @@ async function movesFrom(start: string, { servers = ['abc'], isOut = false } = {
       },
     };
   });
-  const options = { lanes, zone: 'a', isZoneOut: () => isOut, onGone: () => moves.push('gone') };
+  const options = { lanes, zone: 'a', isSplit: () => isOut, onGone: () => moves.push('gone') };
   const moveLeader = leaderMover(options);
   for (; check < 4; check++) await moveLeader();
   return [...moves, await moveLeader()];

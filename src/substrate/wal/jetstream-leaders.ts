@@ -22,7 +22,7 @@ export interface LeaderOptions {
   /** Zone of the log's owner; undefined when it is in none. */
   readonly zone: string | undefined;
   readonly timers: Timers;
-  readonly isZoneOut: () => boolean;
+  readonly isSplit: () => boolean;
   /** Called when no stream of the log exists any more. */
   readonly onGone: () => void;
 }
@@ -48,7 +48,7 @@ export function keepLeadersApart(options: LeaderOptions): () => void {
  * ready at first, and stepping down for it stalls a lane until an election. A server therefore has
  * to be heard in two checks in a row.
  */
-export function leaderMover({ lanes, zone, onGone, isZoneOut }: Omit<LeaderOptions, 'timers'>) {
+export function leaderMover({ lanes, zone, onGone, isSplit }: Omit<LeaderOptions, 'timers'>) {
   let before: readonly StreamServers[] = [];
   return async (): Promise<'apart' | 'misplaced'> => {
     const earlier = before;
@@ -66,7 +66,7 @@ export function leaderMover({ lanes, zone, onGone, isZoneOut }: Omit<LeaderOptio
     const free = all[lane]!.heard?.find(
       (server) => !taken.includes(server) && earlier[lane]?.heard?.includes(server),
     );
-    if (free !== undefined && !isZoneOut()) await lanes[lane]!.changeLeader(free);
+    if (free !== undefined && !isSplit()) await lanes[lane]!.changeLeader(free);
     return 'misplaced';
   };
 }

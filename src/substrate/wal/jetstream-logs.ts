@@ -58,7 +58,7 @@ export class JetStreamLogs implements FollowedLogs {
   /** Throws StaleWriter when another process takes over the log at the same time and wins. */
   async open(
     name: string,
-    { isWanted = () => true, isKnown = false, isZoneOut = () => false }: OpenLogOptions,
+    { isWanted = () => true, isKnown = false, isSplit = () => false }: OpenLogOptions,
   ): Promise<SharedLog> {
     const { zone, observer = {}, keptFrom } = this.#options;
     const lanes = await this.#lanesOf(name, this.#options.connection);
@@ -69,7 +69,7 @@ export class JetStreamLogs implements FollowedLogs {
     const clock = systemClock;
     const timers = systemTimers;
     const onGone = (): void => log.fail(streamsGone(name));
-    const stopLeaderChecks = keepLeadersApart({ lanes, zone, timers, onGone, isZoneOut });
+    const stopLeaderChecks = keepLeadersApart({ lanes, zone, timers, onGone, isSplit });
     const onEnd = (): void => {
       stopLeaderChecks();
       this.#written.delete(log);

@@ -78,7 +78,7 @@ export interface OpenLogOptions {
    */
   readonly isWanted?: () => boolean;
   /** While this is true, the log causes no election among its servers that it can avoid. */
-  readonly isZoneOut?: () => boolean;
+  readonly isSplit?: () => boolean;
   /**
    * Whether the log has had an owner before. If it is then missing entirely, open() throws
    * LogIncomplete instead of creating it.

@@ -10,7 +10,7 @@ import {
   WriteRecordsCommand,
 } from '@aws-sdk/client-timestream-write';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { MEMBER_TOKEN_HEADER, memberToken } from '../../../src/cluster/api.ts';
+import { MEMBER_TOKEN_HEADER } from '../../../src/cluster/api.ts';
 import { ALL_TIME } from '../../support/models/memory-model.ts';
 import { metric } from '../../support/servers/metric.ts';
 import type { Zone } from '../../support/servers/nats-servers.ts';
@@ -119,9 +119,17 @@ describe('members of one zone', () => {
   it('sends its rows to members of other versions, too', async () => {
     const [, , member] = members;
     const wanted = [{ shard: 0, generation: 1, rows: ALL_TIME, columns: [] }];
+    let token = '';
+    for await (const beat of (await cluster.nats.connect()).subscribe(
+      'tessera.bus.*.beat.memory',
+    )) {
+      const { status } = beat.json<{ status: { url: string; token: string } }>();
+      token = status.token;
+      if (status.url === member.url) break;
+    }
     const response = await fetch(`${member.url}/member/rows?version=0.1.0`, {
       method: 'POST',
-      headers: { [MEMBER_TOKEN_HEADER]: memberToken([member]) },
+      headers: { [MEMBER_TOKEN_HEADER]: token },
       body: serialize({ due: [], wanted }),
     });
     const answer = deserialize(Buffer.from(await response.arrayBuffer()));

@@ -45,6 +45,7 @@ export class CellFaults {
       [4, 'a gateway is killed', () => this.#killGateway()],
       [8, 'a member pauses', () => this.#pause()],
       [8, 'a connection is cut', () => this.#cut()],
+      [4, 'a link fails in one direction', () => this.#failLink()],
       [12, 'all connections are there', () => void network.heal()],
       [4, 'the metadata get another leader', () => this.#elect()],
       [4, 'heartbeats get lost', () => this.#lose()],
@@ -150,6 +151,14 @@ export class CellFaults {
     const other = others[this.#random.integer(others.length)]!;
     this.#cell.ground.network.cut(one, other);
     return `${one} is cut off from ${other}`;
+  }
+
+  #failLink(): string {
+    const from = this.#anyZone;
+    const to = ZONES.filter((zone) => zone !== from)[this.#random.integer(2)]!;
+    const failure = this.#random.integer(2) === 0 ? 'all' : 'ports';
+    this.#cell.ground.network.failLink(from, to, failure);
+    return `the link from zone ${from} to ${to} fails (${failure})`;
   }
 
   /**

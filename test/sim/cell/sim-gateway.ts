@@ -55,7 +55,7 @@ export class SimGateway implements ApiEndpoint {
       clock,
       timers,
       metrics: gatewayMetrics(new Registry()),
-      members: new MemberChoice({ bus: place, clock, timers, zone }),
+      members: new MemberChoice({ bus: place, clock, timers, zone, post: place.post }),
       outgoing: outgoingOf(place, timers),
     });
   }

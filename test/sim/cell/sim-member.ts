@@ -9,8 +9,8 @@ import { AuditLog } from '../../../src/access/api.ts';
 import { Readiness } from '../../../src/api/admin/api.ts';
 import { workerRoutes } from '../../../src/api/api.ts';
 import { BackupWatermark } from '../../../src/backup/api.ts';
-import { CellDirectory, singleCell } from '../../../src/cells/api.ts';
-import { memberToken } from '../../../src/cluster/api.ts';
+import { CellDirectory, CellSecrets, singleCell } from '../../../src/cells/api.ts';
+import { newMemberToken } from '../../../src/cluster/api.ts';
 import { type Config, type MemberRole, readConfig } from '../../../src/host/config/config.ts';
 import { nodeDisk } from '../../../src/host/files/node-disk.ts';
 import type { Logger } from '../../../src/host/logger.ts';
@@ -49,6 +49,7 @@ const SNAPSHOT_RECORDS = 60;
 /** The configuration requires addresses and keys, but the simulated ports never use them. */
 const UNUSED_ADDRESS = '127.0.0.1:1';
 const DUMMY_KEY = { accessKeyId: 'simulated', secretAccessKey: 'simulated' };
+const CREDENTIALS = { keys: [DUMMY_KEY], file: undefined };
 const TWO_CELLS = {
   cells: new Map(CELLS.map((name) => [name, { name }])),
   accounts: new Map(),
@@ -80,9 +81,12 @@ export async function openMember(
   const member = await startMember({
     parts,
     storage,
-    credentials: { keys: [DUMMY_KEY], file: undefined },
+    credentials: CREDENTIALS,
     cells: ground.cell ? new CellDirectory(TWO_CELLS, ground.cell) : singleCell(),
-    callCell: ground.callCell && (({ name: cell }) => ground.callCell!(cell, process)),
+    otherCells: ground.callCell && {
+      secrets: new CellSecrets(CREDENTIALS),
+      callCell: ({ name: cell }) => ground.callCell!(cell, process),
+    },
     listen: async (deps) => listenAt(place, { name, parts, deps }),
   });
   auditHolds(member.stores.magnetic, (key) => parts.logger.error({ key }, UNHELD_READ));
@@ -97,10 +101,12 @@ export async function openSimWorker(context: MemberContext): Promise<Registry> {
   const place = ground.network.join(name, process);
   const [config, registry, handlers] = [configOf(context, 'worker'), new Registry(), {}];
   const platform = simPlatform(context, place);
-  place.open(workerRoutes(handlers, memberToken([DUMMY_KEY])));
+  const token = newMemberToken(ground.random);
+  const accepts = (given?: string) => given === token;
+  place.open(workerRoutes(handlers, { name, accepts, isReady: () => true }));
   const storage = await openStorage(context, place, config.dataDir);
   const deps = { config, registry, platform, logger: loggerOf(ground, name) };
-  await openWorker(deps, storage, { handlers, url: `http://${name}` });
+  await openWorker(deps, storage, { handlers, url: `http://${name}`, token });
   return registry;
 }
 
@@ -165,7 +171,13 @@ async function openStorage(
       logs,
       natsServers: () => new Map(),
       natsState,
-      metadataZone: async () => ground.leaderZone,
+      metadataZone: () => client.metadataZone(),
+      store: {
+        get isFailing() {
+          return ground.network.isCut(name, 'store');
+        },
+        probe: () => process.hear(ground.network.reach(name, 'store')),
+      },
       backupWatermark,
     },
     release: async () => {},

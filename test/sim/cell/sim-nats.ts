@@ -254,6 +254,12 @@ export class NatsClient implements FollowedLogs {
     return new Follower(this, stream);
   }
 
+  metadataZone(): Promise<string> {
+    const { ground } = this.#options;
+    const leader = ground.nats.names.includes(METADATA) ? ground.nats.stream(METADATA) : undefined;
+    return this.ask(() => ground.leaderZone, leader);
+  }
+
   async openMetadata(): Promise<GuardedLog> {
     const stream = await this.ask(() => this.#options.ground.nats.stream(METADATA));
     const log = new MetadataStream(this, stream);

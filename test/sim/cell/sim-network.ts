@@ -2,6 +2,9 @@
  * The network of a simulated cell. A message takes a few milliseconds, and any two nodes can be
  * partitioned from each other. Members go by their names, the NATS servers by `nats`, and the
  * object store by `store`.
+ *
+ * The links between zones can also fail, in one direction or both. A name that ends in `-a` is in
+ * zone `a`. Its NATS server has a majority while it exchanges messages with that of another zone.
  */
 
 import type { HttpPost } from '../../../src/host/network/http-post.ts';
@@ -25,6 +28,9 @@ const SLOW_MS = 200;
 /** Heartbeats that come late are overtaken by newer ones. */
 const LATE_MS = 1000;
 
+/** `all` loses every message. `ports` refuses only the connections to the ports of processes. */
+export type LinkFailure = 'all' | 'ports';
+
 interface Place {
   readonly process: SimProcess;
   readonly handlers: Map<string, BusHandler>;
@@ -47,6 +53,8 @@ export class SimNetwork {
   readonly #places = new Map<string, Place>();
   readonly #cuts = new Set<string>();
   readonly #severed = new Set<string>();
+  /** The failed links, by the zones that they lead from and to. */
+  readonly #failedLinks = new Map<string, LinkFailure>();
   /** One in this many heartbeats is lost, and as many are duplicated or late; 0 for none. */
   lostOneIn = 0;
   /**
@@ -56,6 +64,8 @@ export class SimNetwork {
   older: string | undefined;
   /** The heartbeats of this member are lost, and its subscription to the metadata stalls. */
   overlooked: string | undefined;
+  /** Whether its heartbeats arrive nevertheless. */
+  isOverlookedHeard = false;
   /** The maximum processing time of a request by node, as with a slow disk. */
   readonly #slowMs = new Map<string, number>();
 
@@ -74,15 +84,35 @@ export class SimNetwork {
     return () => this.#severed.delete(pair(one, other));
   }
 
+  /** Breaks the link from one zone to another. The opposite direction still works. */
+  failLink(from: string, to: string, failure: LinkFailure): void {
+    this.#failedLinks.set(from + to, failure);
+  }
+
   /** Restores all connections and their normal latency. */
   heal(): void {
     this.#cuts.clear();
+    this.#failedLinks.clear();
     this.overlooked = undefined;
     this.#slowMs.clear();
   }
 
-  isCut(one: string, other: string): boolean {
+  isCut(from: string, to: string): boolean {
+    if (this.#isSevered(from, to)) return true;
+    if (this.#failedLinks.size === 0) return false;
+    if (from !== 'nats' && to !== 'nats') return this.#failureOf(from, to) === 'all';
+    const own = from === 'nats' ? to : from;
+    return ['-a', '-b', '-c'].every(
+      (other) => own.endsWith(other) || this.isCut(own, other) || this.isCut(other, own),
+    );
+  }
+
+  #isSevered(one: string, other: string): boolean {
     return this.#cuts.has(pair(one, other)) || this.#severed.has(pair(one, other));
+  }
+
+  #failureOf(from: string, to: string): LinkFailure | undefined {
+    return this.#failedLinks.get(`${zoneOf(from)}${zoneOf(to)}`);
   }
 
   slow(place: string, ms: number): void {
@@ -115,13 +145,15 @@ export class SimNetwork {
 
   /** Heartbeats are broadcast through the NATS servers, and are not resent. */
   beat(from: string, sent: Heartbeat): void {
-    if (this.isCut(from, 'nats') || from === this.overlooked) return;
-    const { partsFormat: _, applied: __, ...status } = withoutRole(sent).status;
+    if (this.#isSevered(from, 'nats') || (from === this.overlooked && !this.isOverlookedHeard))
+      return;
+    const { partsFormat: _, applied: __, health: ___, ...status } = withoutRole(sent).status;
     const heartbeat = from === this.older ? { ...sent, status } : sent;
     const delayMs = this.#delayMs();
     const inTime: (() => void)[] = [];
     for (const [name, place] of this.#places) {
-      if (!place.watchers.has(heartbeat.role) || this.isCut(name, 'nats')) continue;
+      if (!place.watchers.has(heartbeat.role) || this.#isSevered(name, 'nats')) continue;
+      if (this.#failureOf(from, name) === 'all') continue;
       const heard = name === this.older ? withoutRole(heartbeat) : heartbeat;
       const deliver = (): void => hear(place, heard);
       for (let times = this.#copies(); times > 0; times--) {
@@ -155,6 +187,7 @@ export class SimNetwork {
         throw new BusError('no-member', `no process serves ${role} as ${member}`);
       }
       await this.reach('nats', name);
+      if (this.#failureOf(from, name) === 'all') return await new Promise(() => {});
       const answer = await this.#inside(name, () => handler(payload.slice())).catch((error) => {
         throw new BusError('handler-failed', `${role} failed: ${error}`, error);
       });
@@ -190,6 +223,10 @@ export class SimNetwork {
     const { leaptMs } = this.#time;
     const answered = async (): Promise<HttpPage> => {
       await this.reach(from, to);
+      while (this.#failureOf(from, to) !== undefined) {
+        await this.#time.sleep(RETRY_MS);
+        signal.throwIfAborted();
+      }
       const place = this.#places.get(to);
       if (!place?.process.isAlive) throw new Error(`ECONNREFUSED ${to}`);
       const route = place.routes.find(
@@ -202,7 +239,9 @@ export class SimNetwork {
         // Signatures are valid for 15 minutes.
         if (this.#time.leaptMs !== leaptMs) throw new Error(`ECONNRESET ${to}: hours have passed`);
         try {
-          return await route.handle(body, { query, headers, url: pathname + search }, () => signal);
+          const head = { query, headers, url: pathname + search };
+          const refusal = pathname.startsWith('/member/') && (await route.admit?.(head));
+          return refusal || (await route.handle(body, head, () => signal));
         } catch (error) {
           if (route.formatError === undefined) throw error;
           return route.formatError(error, { headers });
@@ -266,8 +305,8 @@ export class SimPlace implements Bus {
 
   async close(): Promise<void> {}
 
-  readonly post: HttpPost = async (url, body, signal) => {
-    const { status, body: answer } = await this.send({ url, body: body.slice(), signal });
+  readonly post: HttpPost = async (url, body, signal, { headers = {} } = {}) => {
+    const { status, body: answer } = await this.send({ url, body: body.slice(), signal, headers });
     return { status, body: Buffer.from(answer) };
   };
 
@@ -285,6 +324,10 @@ function hear({ process, watchers }: Place, heartbeat: Heartbeat): void {
   process.wake(() => {
     for (const listener of [...(watchers.get(heartbeat.role) ?? [])]) listener(heartbeat);
   });
+}
+
+function zoneOf(name: string): string | undefined {
+  return name.at(-2) === '-' ? name.at(-1) : undefined;
 }
 
 function pair(one: string, other: string): string {

@@ -59,6 +59,8 @@ export function simPlatform(context: MemberContext, place: SimPlace): Platform {
     watchDisk: async () => ({
       isShort: false,
       isLow: false,
+      totalBytes: 0,
+      shareWith: async () => {},
       spillLimit: noLimit,
       sealingLimit: noLimit,
     }),
@@ -68,7 +70,8 @@ export function simPlatform(context: MemberContext, place: SimPlace): Platform {
       return ground.bug?.wrapSealer?.(sealer) ?? sealer;
     },
     warmUp: async () => {},
-    memberClient: () => place.post,
+    memberClient: (headers) => (url, body, signal, own) =>
+      place.post(url, body, signal, { headers: { ...headers, ...own?.headers } }),
     openBuckets: async () =>
       Object.assign(new RestrictedBuckets(ground.buckets, () => true), { close() {} }),
     async openBackupTarget() {

@@ -15,7 +15,7 @@ export const CLUSTER_ZONES: readonly Zone[] = ['a', 'b', 'c'];
 
 export const CLUSTER_KEY = { accessKeyId: 'TSRACLUSTER', secretAccessKey: 'secret-of-the-cluster' };
 
-type ProcessOptions = Pick<StartOptions, 'program' | 'environment'>;
+type ProcessOptions = Pick<StartOptions, 'program' | 'environment' | 'key'>;
 
 export interface Cluster extends Pick<CommonParts, 'startProcess'> {
   readonly nats: NatsServers;
@@ -118,12 +118,13 @@ export async function startCluster(
 export interface CommonParts {
   readonly nats: NatsServers;
   readonly s3: S3Account;
+  readonly credentialsFile: string;
   /** The flags that all processes have. */
-  argsOf(name: string, zone: Zone): readonly string[];
+  argsOf(name: string, zone: string): readonly string[];
   /** Starts the named member, worker or gateway with the data directory of its predecessor. */
   startProcess(
     name: string,
-    zone: Zone,
+    zone: string,
     args: readonly string[],
     options?: ProcessOptions,
   ): Promise<Tessera>;
@@ -160,7 +161,7 @@ export async function startCommonParts(options: CommonPartsOptions = {}): Promis
   const key = CLUSTER_KEY;
   await writeFile(credentials, JSON.stringify({ keys: [key] }), { mode: 0o600 });
   await s3.newBucket(BUCKET);
-  const argsOf = (name: string, zone: Zone) => [
+  const argsOf = (name: string, zone: string) => [
     '--nats',
     nats.addresses.join(','),
     '--zone',
@@ -185,13 +186,14 @@ export async function startCommonParts(options: CommonPartsOptions = {}): Promis
   return {
     nats,
     s3,
+    credentialsFile: credentials,
     argsOf,
     async startProcess(name, zone, args, own) {
       const started = await startTessera({
+        key,
         ...own,
         dataDir: join(directory, name),
         started: (pid) => network?.join(name, pid),
-        key,
         ...(authority && { authority }),
         startMsMax: START_MS_MAX,
         args: [...argsOf(name, zone), ...args],

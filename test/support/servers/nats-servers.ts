@@ -36,6 +36,11 @@ export interface NatsServers {
   readonly addresses: readonly string[];
   /** The addresses of their monitoring endpoints. */
   readonly monitors: readonly string[];
+  /**
+   * Starts a further server with an empty directory, which joins the others. It may have the name
+   * of one that has been stopped. Resolves when it has caught up.
+   */
+  join(name: string, ports: NatsPorts): Promise<void>;
   /** A connection that knows only the servers of these zones, or all; dispose() closes it. */
   connect(...zones: readonly Zone[]): Promise<NatsConnection>;
   /** Restarts the server with its existing files; resolves when it accepts connections. */
@@ -107,9 +112,21 @@ export async function startNatsServers(options: NatsServersOptions = {}): Promis
     connections.push(connection);
     return connection;
   };
+  const joined: Server[] = [];
+  const routes = new Map<string, NatsPorts>(ports);
+  const joinServer = async (name: string, own: NatsPorts) => {
+    const home = join(directory, `joined-${joined.length}`);
+    const configuration = `${home}.conf`;
+    const text = natsConfiguration(name, home, routes.set(name, own)) + settings;
+    const configure = () => writeFile(configuration, text);
+    const added = new Server({ zone: name, configuration, configure, ports: own, started() {} });
+    joined.push(added);
+    await added.start();
+    await added.answers('/healthz');
+  };
   const dispose = async () => {
     await Promise.all(connections.map((connection) => connection.close()));
-    await Promise.all(ZONES.map((zone) => server(zone).end('SIGKILL')));
+    await Promise.all([...servers.values(), ...joined].map((each) => each.end('SIGKILL')));
     await rm(directory, { recursive: true, force: true });
   };
   const healthy = async () => {
@@ -125,6 +142,7 @@ export async function startNatsServers(options: NatsServersOptions = {}): Promis
   return {
     addresses: ZONES.map((zone) => `127.0.0.1:${proxies.get(zone)!.client}`),
     monitors: ZONES.map((zone) => `http://127.0.0.1:${ports.get(zone)!.monitor}`),
+    join: joinServer,
     connect,
     start: (zone) => server(zone).start(),
     stop: (zone) => server(zone).end('SIGTERM'),
@@ -144,7 +162,7 @@ export async function startNatsServers(options: NatsServersOptions = {}): Promis
 }
 
 interface ServerOptions {
-  readonly zone: Zone;
+  readonly zone: string;
   /** The path of the configuration file. */
   readonly configuration: string;
   /** Writes the configuration file. */

@@ -13,7 +13,6 @@ import { TimestreamQueryClient } from '@aws-sdk/client-timestream-query';
 import { TimestreamWriteClient } from '@aws-sdk/client-timestream-write';
 import { scrub } from '../../harness/environment.ts';
 import { bannerKey } from './banner-key.ts';
-import { withoutOverridden } from './server-flags.ts';
 
 export const PROGRAM = join(process.cwd(), 'bin', 'tessera.cjs');
 const START_MS_MAX = 100_000;
@@ -48,6 +47,8 @@ export interface Tessera {
 export interface StartOptions {
   /** An installed program; that of this checkout when absent. */
   readonly program?: string;
+  /** A command that runs its arguments in its own process, such as `nsenter …`. */
+  readonly launcher?: readonly string[];
   /** The command to run; `serve` by default. */
   readonly command?: readonly string[];
   readonly dataDir?: string;
@@ -89,11 +90,12 @@ export async function startTessera(options: StartOptions = {}): Promise<Tessera>
   const dataDir = options.dataDir ?? (await makeDataDir());
   const { command = ['serve'], program = PROGRAM } = options;
   const flags = ['--port', '0', '--data', dataDir, ...(options.args ?? [])];
-  const args = withoutOverridden([...command, ...flags]);
+  const args = [...command, ...flags];
   // Global setups and benchmarks call this too, and their own environment is not scrubbed.
   const inherited = { ...process.env };
   scrub(inherited);
-  const child = spawn(process.execPath, [program, ...args], {
+  const [executable, ...before] = [...(options.launcher ?? []), process.execPath];
+  const child = spawn(executable!, [...before, program, ...args], {
     cwd: options.cwd,
     // The default number of request threads depends on the machine.
     env: {

@@ -13,6 +13,7 @@ import { knownToMembers, withLatestCatalog } from '../latest-catalog.ts';
 import type { Handler, Operation, OperationDeps } from '../operation.ts';
 import { withAuditLog } from '../with-audit-log.ts';
 import { cancelQuery } from './cancel-query.ts';
+import { forgetMember, updateShardCount } from './cluster.ts';
 import { createBatchLoadTask } from './create-batch-load-task.ts';
 import { createDatabase } from './create-database.ts';
 import { createScheduledQuery } from './create-scheduled-query.ts';
@@ -55,7 +56,6 @@ import { updateAccountSettings } from './update-account-settings.ts';
 import { updateDatabase } from './update-database.ts';
 import { updateSavedView } from './update-saved-view.ts';
 import { updateScheduledQuery } from './update-scheduled-query.ts';
-import { updateShardCount } from './update-shard-count.ts';
 import { updateTable } from './update-table.ts';
 import { writeRecords } from './write-records.ts';
 
@@ -114,6 +114,7 @@ export const OPERATIONS: Readonly<Record<string, OperationEntry>> = {
   ListTagsForResource: { make: listTagsForResource, isIdempotent: true },
   DescribeAccountSettings: { make: describeAccountSettings, isIdempotent: true },
   UpdateAccountSettings: { make: updateAccountSettings, isIdempotent: true },
+  ForgetMember: { make: forgetMember, isIdempotent: true, inAnyCell: true },
   UpdateShardCount: { make: updateShardCount, isIdempotent: true, inAnyCell: true },
   ListSavedViews: { make: listSavedViews, isIdempotent: true },
   UpdateSavedView: { make: updateSavedView, isIdempotent: true },
