@@ -41,7 +41,7 @@ import { createQueryService } from '../statements/api.ts';
 import { ServerBackup } from './backup/backup.ts';
 import { type Moves, startMoves } from './cells/moves.ts';
 import type { ServerDeps } from './deps.ts';
-import { diskMetrics } from './metrics.ts';
+import { cellMetrics, diskMetrics } from './metrics.ts';
 import { callersOf, memberOf } from './network/endpoints.ts';
 import { newChanges } from './services/changes.ts';
 import { watchClock } from './services/clock-watch.ts';
@@ -208,6 +208,7 @@ export async function startMember<L extends Listener>(
   // Statements run from here on, and this thread matches their patterns against series indexes.
   boundBacktracking();
   const accountOf = (accessKeyId: string): string => callers.accountOf(accessKeyId);
+  cellMetrics(context.registry, cells);
   if (config.cell !== undefined || catalog.state.placements.size > 0) {
     const { callCell } = otherCells ?? {};
     moves = startMoves(context, storage, stores, { cells, accountOf, callCell });

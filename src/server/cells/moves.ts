@@ -10,7 +10,6 @@ import {
   type WritesQuestion,
 } from '../../cells/api.ts';
 import type { ServerDeps } from '../deps.ts';
-import { cellMetrics } from '../metrics.ts';
 import { isFirst, runningMembers } from '../storage/rows.ts';
 import type { Storage } from '../storage/storage.ts';
 import type { Stores } from '../storage/stores.ts';
@@ -29,7 +28,7 @@ interface MovesOptions {
 }
 
 export function startMoves(
-  { config, platform, logger, registry }: ServerDeps,
+  { config, platform, logger }: ServerDeps,
   { objects, cluster }: Storage,
   stores: Stores,
   { cells, accountOf, callCell }: MovesOptions,
@@ -68,7 +67,6 @@ export function startMoves(
     () => compared.then((stop) => stop()),
     cluster && cells.openWrites.serve(cluster.bus, rows.name, timers),
   ];
-  cellMetrics(registry, cells);
   const stop = () => Promise.all(stops.map((each) => each?.()));
   return { service: cellService(deps), compared, stop };
 }
