@@ -49,6 +49,56 @@ const busiest = (order: string, minutes: string) =>
   `SELECT max(v) FROM (SELECT sum(size) OVER (PARTITION BY symbol ORDER BY ${order}
    RANGE BETWEEN ${minutes} PRECEDING AND CURRENT ROW) AS v FROM bench.trades)`;
 
+/** ClickHouse's lag() returns 0 instead of NULL in the first row, unless its argument is nullable. */
+const withNullLags = (sql: string) => sql.replace(/(lag|lead)\((\w+)\)/g, '$1(toNullable($2))');
+const analysis = (name: string, keys: number, sql: string): MarketQuery => ({
+  name,
+  keys,
+  sql,
+  clickHouse: withNullLags(sql)
+    .replace(/date_diff\('second', (.+?), (.+?)\) AS/, "age('second', $1, $2) AS")
+    .replace('+ 15m', '+ INTERVAL 15 MINUTE')
+    .replace('stddev(', 'stddevSamp('),
+});
+
+const ANALYSES: readonly MarketQuery[] = [
+  analysis(
+    'sessions',
+    0,
+    `SELECT count(*), avg(n), max(n) FROM (SELECT symbol, session, count(*) AS n FROM (
+       SELECT symbol, sum(is_first) OVER (${BY_SYMBOL}) AS session FROM (
+         SELECT symbol, time, CASE WHEN time <= lag(time) OVER (${BY_SYMBOL}) + 15m THEN 0 ELSE 1 END
+           AS is_first FROM bench.quotes)) GROUP BY symbol, session)`,
+  ),
+  analysis(
+    'sum of rises',
+    1,
+    `SELECT symbol, sum(greatest(bid - earlier, 0)) FROM (SELECT symbol, bid,
+       lag(bid) OVER (${BY_SYMBOL}) AS earlier FROM bench.quotes) GROUP BY symbol`,
+  ),
+  analysis(
+    'distance between rows',
+    1,
+    `SELECT symbol, sum(sqrt(power(bid - x, 2) + power(ask - y, 2))) FROM (SELECT symbol, bid, ask,
+       lag(bid) OVER (${BY_SYMBOL}) AS x, lag(ask) OVER (${BY_SYMBOL}) AS y
+       FROM bench.quotes) GROUP BY symbol`,
+  ),
+  analysis(
+    'rows far from their mean',
+    1,
+    `SELECT symbol, count(*) FROM (SELECT symbol, bid, avg(bid) OVER (PARTITION BY symbol) AS mean,
+       stddev(bid) OVER (PARTITION BY symbol) AS deviation FROM bench.quotes)
+     WHERE abs(bid - mean) > 2 * deviation GROUP BY symbol`,
+  ),
+  analysis(
+    'time in each state',
+    1,
+    `SELECT depth, sum(seconds) FROM (SELECT depth,
+       date_diff('second', time, lead(time) OVER (${BY_SYMBOL})) AS seconds
+       FROM bench.quotes) GROUP BY depth`,
+  ),
+];
+
 export const QUERIES: readonly MarketQuery[] = [
   { name: 'ASOF JOIN', keys: 0, sql: `SELECT count(*), avg(t.price - q.bid) FROM ${ASOF}` },
   {
@@ -83,9 +133,10 @@ export const QUERIES: readonly MarketQuery[] = [
   {
     name: 'lag, below SQL',
     keys: 0,
-    sql: `SELECT sum(abs(ln(price / earlier))) FROM (SELECT price, lag(price, 1, price)
+    sql: `SELECT max(abs(ln(price / earlier))) FROM (SELECT price, lag(price, 1, price)
       OVER (${BY_SYMBOL}) AS earlier FROM bench.trades)`,
   },
+  ...ANALYSES,
   {
     name: 'join within a second',
     keys: 0,

@@ -15,6 +15,10 @@ export const FAST_PATH_DESCRIPTIONS = [
   ['plan_cache', 'reuses the plan of an earlier statement that differs only in constants'],
   ['request_threads', 'runs a small query in the request thread that has received it'],
   ['constant_row', 'answers a SELECT of constants without a query worker'],
+  [
+    'normalization',
+    'rewrites WITH clauses, arithmetic on times, sub-queries for the nearest row and typed keys into standard forms',
+  ],
   ['pruning', 'skips tiles, objects and series by predicates on time, measure name and dimensions'],
   ['join_pruning', 'prunes one side of a join by the keys of VALUES or of a filtered lookup table'],
   [
@@ -43,7 +47,10 @@ export const FAST_PATH_DESCRIPTIONS = [
     'point_interpolation',
     'joins each time with its two nearest points instead of a whole time series',
   ],
-  ['window_passes', 'computes large windows in several passes, each over some of the partitions'],
+  [
+    'window_passes',
+    'computes large windows, and aggregates that keep all values, in several passes over some partitions or groups each',
+  ],
   ['two_phase_aggregation', 'lets SQL aggregate the groups of a kernel instead of rows'],
   ['direct_groups', 'sorts, limits and returns the groups of a kernel without SQL'],
   ['direct_rows', 'returns rows of tiles without SQL'],

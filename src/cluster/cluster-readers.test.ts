@@ -22,7 +22,7 @@ const KERNEL = { keys: [], aggregates: [], time: {}, seriesFilters: [], rowFilte
 const REQUEST: FragmentsRequest = {
   due: new Map([[SHARD, 7 as LogIndex]]),
   fragments: [
-    aggregateOf(KERNEL, { scanId: 1, names: [] }, [
+    aggregateOf(KERNEL, { scanId: 1, names: [], mode: { kind: 'partial' } }, [
       {
         kind: 'generation',
         generation: 3 as GenerationId,

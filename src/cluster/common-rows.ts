@@ -84,7 +84,7 @@ export function fromCommonResponse(
     results: fragments.map(scanOf).map(({ splits: sources }) => {
       const own = tiles.slice(first, first + sources.length);
       first += sources.length;
-      return { groups: [], tiles: own };
+      return { blocks: [], tiles: own };
     }),
   };
 }

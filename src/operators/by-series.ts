@@ -9,6 +9,8 @@
  * Their columns have the ids of the logical plan. Filters and expressions above a partition address
  * each of them as a measure with that id, apart from the time of the leftmost scan.
  */
+import { sumOf } from '../base/numbers/arithmetic.ts';
+import { MOMENT_CELLS, type Moment } from '../base/numbers/central-moments.ts';
 import type { StoredType } from '../base/types.ts';
 import type { KernelColumn, Operand, RowFilter } from './filter.ts';
 
@@ -66,9 +68,9 @@ export type WindowFunction =
       readonly frame: WindowFrame;
       readonly skipsNulls: boolean;
     }
-  /** The sum is one of doubles or of bigints, as the column is. */
+  /** The sum is one of doubles or of bigints, as the column is. Moments are of doubles. */
   | {
-      readonly kind: 'count' | 'sum' | 'avg' | 'min' | 'max';
+      readonly kind: 'count' | 'sum' | 'avg' | 'min' | 'max' | Moment;
       readonly column: Operand;
       readonly frame: WindowFrame;
     };
@@ -106,10 +108,15 @@ export function widthOf<S>(tree: Ordered<S>): number {
     if (at.kind === 'partition') return { columns: at.ids.length + 1, held: 2 * at.ids.length + 3 };
     const { columns, held } = walk(at.input);
     if (at.kind === 'window')
-      return { columns: columns + at.calls.length, held: held + 4 * at.calls.length };
+      return { columns: columns + at.calls.length, held: held + sumOf(at.calls, heldBy) };
     const right = at.kind === 'asof-join' ? walk(at.right) : { columns: 0, held: 0 };
     const all = columns + right.columns;
     return { columns: all, held: held + right.held + 2 * all };
   };
   return walk(tree).held;
+}
+
+/** Returns how many columns a window function needs for its result and its intermediate values. */
+function heldBy({ kind }: WindowFunction): number {
+  return /stddev|var|skewness|kurtosis/.test(kind) ? 4 + MOMENT_CELLS : 4;
 }

@@ -23,33 +23,61 @@ export interface SampledValues {
   readonly unseen: number;
 }
 
+/** What is known about the groups of a kernel besides the sizes of its sources. */
+export interface GroupFacts {
+  readonly values?: SampledValues | undefined;
+  /** An upper bound on the groups that the dimensions among the keys make. */
+  readonly seriesGroups?: number;
+  /** Whether each group of series is finished before the next one is read. */
+  readonly isStreaming?: boolean;
+  /** The memory of the query worker that holds the states. */
+  readonly engineBytesMax?: number | undefined;
+}
+
 /**
- * Returns whether the kernel stays within its limit of aggregate states. It holds the states of all
- * groups in memory until the last row is read, whereas SQL can spill to disk. `seriesGroups`
- * is an upper bound on the groups that the keys of the series make.
+ * Returns whether the states of a kernel stay within their limits. A kernel holds them in memory,
+ * whereas SQL can work in passes and spill to disk.
  */
 export function fitsKernel(
   kernel: ScanKernel,
   extents: readonly Extent[],
   thresholds: Thresholds,
-  {
-    values,
-    seriesGroups = Infinity,
-  }: { values?: SampledValues | undefined; seriesGroups?: number },
+  { values, seriesGroups = Infinity, isStreaming = false, engineBytesMax = Infinity }: GroupFacts,
 ): boolean {
   const { keys, aggregates } = kernel;
   const rows = rowsOf(extents);
   if (values !== undefined && values.unseen > rows * thresholds.rareShareMax) return false;
+  const kept = keptValues(kernel, extents, isStreaming ? 1 : seriesGroups);
+  const counted = Math.min(
+    rows * aggregates.length,
+    kept * Math.max(1, (values?.seen ?? 0) / COSTS.keyValues),
+  );
+  // The points of a time series stay in their tiles, unless they have to be merged.
+  const points = isStreaming ? 0 : rows * pointsOf(aggregates);
+  const bytes = counted * COSTS.countedValueBytes + points * COSTS.mergedPointBytes;
+  if (bytes > engineBytesMax) return false;
   if (alwaysFits(kernel, rows, thresholds)) return true;
-  const counted =
-    sumOf(aggregates, (each) => countedOf(each, kernel, extents, seriesGroups)) *
-    Math.max(1, (values?.seen ?? 0) / COSTS.keyValues);
   // A string that is counted takes as much as a group.
   const hasValues = valueKeysOf(kernel).length + countedTextsOf(kernel).length > 0;
   const { seen, unseen } = values ?? { seen: 1, unseen: hasValues ? rows : 0 };
   const groups = Math.min(rows, binsMax(keys, extents) * seen + unseen);
-  const states = groups * (1 + aggregates.length);
-  return states + counted + rows * pointsOf(aggregates) <= thresholds.kernelStatesMax;
+  return groups * (1 + aggregates.length) + counted + points <= thresholds.kernelStatesMax;
+}
+
+/** Returns an upper bound on the distinct values that percentiles and distinct counts keep. */
+export function keptValues(
+  kernel: ScanKernel,
+  extents: readonly Extent[],
+  seriesGroups = Infinity,
+): number {
+  // Several percentiles of one measure share their values.
+  const byState = kernel.aggregates.map((each): [unknown, KernelAggregate] => {
+    const column = each.kind === 'percentile' ? each.column : undefined;
+    return [column?.kind === 'measure' ? column.columnId : each, each];
+  });
+  return sumOf([...new Map(byState).values()], (each) =>
+    countedOf(each, kernel, extents, seriesGroups),
+  );
 }
 
 /** Each row adds at most one group, and one state, value and point for each aggregate. */
@@ -96,7 +124,7 @@ export function kernelCells(kernel: ScanKernel, sources: readonly Split[]): numb
         return COSTS.sliceCells * slices + rows * perRow;
       }
       case 'object':
-        if (source.isWhole) return summedCells(source) * perSummed;
+        if (source.usesSummary) return summedCells(source) * perSummed;
         return cachedCells(source.resident) * COSTS.decodedCells;
       case 'overlap':
         return overlapCells([source]) + sumOf([...source.objects, ...source.tiles], cellsOf);

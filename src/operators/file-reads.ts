@@ -22,6 +22,7 @@ import {
   type Scan,
   type Subtree,
   scansIn,
+  subqueriesOf,
 } from './operators.ts';
 import { requiredValues } from './required-values.ts';
 import { columnsOf } from './scanned-columns.ts';
@@ -107,10 +108,10 @@ export function fileReadsOf(operator: Subtree): readonly FileRead[] {
     return operator.isLimited ? reads.map((read) => ({ ...read, isUncertain: true })) : reads;
   }
   if (operator.kind === 'by-series') return orderedReads(operator);
-  const { input, subqueries = [] } = operator;
+  const [{ input }, subqueries] = [operator, subqueriesOf(operator)];
   const own = input.splits.flatMap((split): readonly FileRead[] => {
     if (split.kind !== 'object' || isInMemory(split)) return overlapReads(split);
-    if (split.isWhole) {
+    if (split.usesSummary) {
       const summary = split.resident.columns.map(({ id }) => id);
       return [{ object: split.file, parts: { summary } }];
     }

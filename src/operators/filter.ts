@@ -92,14 +92,38 @@ export interface ResultRef {
 
 export type Arithmetic = '+' | '-' | '*' | '/' | '%';
 
-export type NumberFunction = 'abs' | 'ceil' | 'floor' | 'sqrt' | 'trunc';
+export type NumberFunction =
+  | 'abs'
+  | 'ceil'
+  | 'floor'
+  | 'sqrt'
+  | 'trunc'
+  | 'square'
+  | Transcendental;
+
+/** The functions whose last bit may differ between JavaScript and SQL. They have the names of Math. */
+type Transcendental =
+  | 'exp'
+  | 'log'
+  | 'log2'
+  | 'log10'
+  | 'cbrt'
+  | 'sin'
+  | 'cos'
+  | 'tan'
+  | 'asin'
+  | 'acos'
+  | 'atan';
+
+/** `greatest` and `least` fail for NaN. Only these two take integers as well. */
+export type PairFunction = 'greatest' | 'least' | 'atan2' | 'pow';
 
 /**
- * An expression, evaluated in the requested type. Integers support only sums, differences, products
- * and absolute values, which fail on bigint overflow.
+ * An expression, evaluated in the requested type. Timestamps and intervals are integers of
+ * nanoseconds. Integer arithmetic fails on overflow, and divides only by positive constants.
  */
 export type RowValue<C = KernelColumn> =
-  /** `column` is a measure of the computed type, or a bigint that is read as a double. */
+  /** `column` is the time, a measure of the computed type, or a bigint that is read as a double. */
   | { readonly kind: 'column'; readonly column: C }
   | { readonly kind: 'constant'; readonly value: number | bigint | null }
   | {
@@ -110,6 +134,11 @@ export type RowValue<C = KernelColumn> =
   /** The double nearest to a bigint, which is computed as such. */
   | { readonly kind: 'from-bigint'; readonly operand: RowValue<C> }
   | { readonly kind: 'function'; readonly name: NumberFunction; readonly operand: RowValue<C> }
+  | {
+      readonly kind: 'pair-function';
+      readonly name: PairFunction;
+      readonly operands: readonly [RowValue<C>, RowValue<C>];
+    }
   /** Rounds half away from zero, to `decimals` decimal places. */
   | { readonly kind: 'round'; readonly operand: RowValue<C>; readonly decimals: number }
   /** The first branch whose condition is true has the value. */
@@ -134,6 +163,8 @@ export type RowFilter<C = KernelColumn> =
       readonly operator: KernelComparison;
       readonly columns: readonly [Computed<C>, Computed<C>];
     }
+  /** Two varchar measures are equal. */
+  | { readonly kind: 'same-text'; readonly column: C; readonly x: C }
   /** The condition tests the result of applying `functions` to the column, in order. */
   | {
       readonly kind: 'text';

@@ -6,6 +6,7 @@
  */
 
 import { noOtherFields } from '../base/fast-paths.ts';
+import type { Moment } from '../base/numbers/central-moments.ts';
 import type { ColumnType } from '../engine/api.ts';
 import {
   type Filter,
@@ -43,8 +44,6 @@ export function countedTextsOf({ aggregates }: ScanKernel): readonly KernelKey[]
     each.kind === 'distinct-texts' ? { kind: 'value', column: each.column } : [],
   );
 }
-
-export type Moment = 'stddev_samp' | 'stddev_pop' | 'var_samp' | 'var_pop';
 
 export type PairStatistic = 'corr' | 'covar_samp' | 'covar_pop' | 'regr_slope' | 'regr_intercept';
 
@@ -87,7 +86,12 @@ export type KernelAggregate<C = KernelColumn> =
    */
   | { readonly kind: 'distinct'; readonly column: Operand<C> }
   /** The exact number of distinct values of a varchar measure. */
-  | { readonly kind: 'distinct-texts'; readonly column: C };
+  | {
+      readonly kind: 'distinct-texts';
+      readonly column: C;
+      /** Set if no two of the states that are merged have the same string. They are then counts. */
+      readonly isDisjoint?: true;
+    };
 
 export interface Aggregation<C = KernelColumn> {
   readonly keys: readonly KernelKey<C>[];

@@ -1,11 +1,24 @@
 /**
- * The operators that any thread can run without SQL. An aggregate and its scan run as one kernel.
+ * Defines the operators that read and aggregate rows without SQL. The planner builds a tree of them
+ * for each statement, and `scan/execute/` runs it. An aggregate that several threads share looks
+ * like this:
  *
- *     aggregate ─┬ scan                      the splits that this thread reads
- *                ├ blocks                    groups that an index or other members have provided
- *                └ exchange ─ aggregate ─ scan        a fragment for each thread or process
+ *     aggregate ─┬ scan                           the splits that this thread reads itself
+ *                ├ blocks                         groups from an index or from other members
+ *                └ exchange ─ aggregate ─ scan    one fragment for each other thread or process
  *
- * The exchanges of a tree run first. Each is then replaced by the blocks that it has received.
+ * Every operator keeps this contract:
+ *
+ * 1. It is plain data, and names everything that it reads. It can therefore be printed, and sent to
+ *    another thread or process. The statement's snapshot keeps its splits valid until it has ended.
+ * 2. Its exchanges run before it does. withResults() then replaces each of them with the blocks
+ *    that it has received, so a running operator never waits for another.
+ * 3. Its output depends only on its own fields. An operator that a root reads returns a table. One
+ *    below an exchange returns a FragmentResult, whose blocks the operator above can decode.
+ * 4. It may give up if it exceeds one of its limits, but only before it has returned a row. The
+ *    statement is then planned again, and that plan must not give up. Any other failure is a
+ *    RunFailure.
+ * 5. It returns its rows in no particular order. Only a root sorts.
  */
 
 import type { GenerationId } from '../base/brand.ts';
@@ -13,7 +26,7 @@ import type { SqlTemplate } from '../base/text/sql-template.ts';
 import type { Handover, StoreTraffic } from '../magnetic/api.ts';
 import type { SnapshotDescriptor, SnapshotStatistics, TileImage } from '../memory/api.ts';
 import { mapScans, type Ordered, partitionsIn } from './by-series.ts';
-import type { Filter, KernelColumn } from './filter.ts';
+import type { Filter, KernelColumn, Operand, TextFunction } from './filter.ts';
 import type { Aggregation, ScanKernel } from './kernel.ts';
 import type { StoredColumn } from './object-fields.ts';
 import type { Share, Split } from './splits.ts';
@@ -44,7 +57,10 @@ export interface Scan extends Metered {
   readonly columns: readonly OutputColumn[];
   /** Present if only the first rows in this order are needed. It may return further ones. */
   readonly top?: TopRows | undefined;
-  /** The size of the rows in objects at which it gives up. */
+  /**
+   * Present if it runs below an exchange, and searches for a few rows. It gives up when those that
+   * it has fetched from objects exceed this size.
+   */
   readonly foundBytesMax?: number;
   /**
    * Present if it passes the rows of objects to SQL, because the disk cache has no room for all
@@ -58,34 +74,86 @@ export interface Scan extends Metered {
   readonly gathered?: readonly Gathered[] | undefined;
 }
 
-/** Groups the rows of its scan. Below an exchange, it returns states instead of results. */
-export interface Aggregate extends Aggregation, Metered {
+/** Groups the rows of its scan, and computes aggregates for each group. */
+export interface Aggregate<Mode = AggregateMode> extends Aggregation, Metered {
   readonly kind: 'aggregate';
-  /** The names of the output columns: keys, then aggregates. */
+  readonly mode: Mode;
+  /** The names of the output columns: first the keys, then the aggregates. */
   readonly names: readonly string[];
   readonly input: Scan;
-  /** States of further groups, which it merges with its own. */
+  /** What other threads, processes or indexes contribute, in the modes `final` and `union`. */
   readonly gathered?: readonly Gathered[] | undefined;
-  /** The size of the encoded states at which a fragment gives up. */
-  readonly groupsBytesMax?: number;
-  /**
-   * The memory of all blocks of groups at which it gives up. It is set if their number is unknown.
-   * Above it, the keys are so nearly unique that SQL is faster.
-   */
-  readonly blockBytesMax?: number;
-  /**
-   * Set if merging would cost more than reading. One thread then reads all splits into one block,
-   * in which strings stay ordinals.
-   */
-  readonly isWhole?: true;
-  /** The aggregates to which the semi-joins of such a scan refer. */
-  readonly subqueries?: readonly Aggregate[] | undefined;
-  /**
-   * Present if such an aggregate is divided by the hash of its first string key. Each thread reads
-   * all splits, and returns the results of its needed groups, which need no merging.
-   */
-  readonly share?: Share;
+}
+
+/**
+ * How an aggregate keeps its groups, and what it returns. A *state* is an unfinished aggregate,
+ * such as the sum and the count behind an average. The modes form these plans:
+ *
+ *     streaming                         one thread, all rows in memory
+ *     final ─ exchange ─ partial        each fragment reads some rows, and the states are merged
+ *     ordinals                          one thread, many distinct strings
+ *     union ─ exchange ─ share          the same on several threads, each with some of the groups
+ *     final ─ exchange ─ partial-share  the same where all threads need all groups, which are few
+ */
+export type AggregateMode =
+  /** Reads one group of series after the other, and returns their results as they are finished. */
+  | { readonly kind: 'streaming' }
+  /** Merges the states of its own splits with the gathered ones, and returns the results. */
+  | { readonly kind: 'final' }
+  | PartialMode
+  | OrdinalsMode
+  | ShareMode
+  | PartialShareMode
+  /** Returns the results that the `share` aggregates below its exchange have finished. */
+  | { readonly kind: 'union' };
+
+/** Returns states, for the `final` aggregate above its exchange. */
+export interface PartialMode {
+  readonly kind: 'partial';
+  /** It gives up if its encoded states exceed this size. */
+  readonly sentBytesMax?: number | undefined;
+  /** Present if the number of groups is unknown. It gives up if they take more memory than this. */
+  readonly statesBytesMax?: number | undefined;
+}
+
+/**
+ * Keeps all groups in one block, and identifies strings by small integers, their ordinals. It is
+ * chosen where merging states would cost more than reading the rows.
+ */
+export interface OrdinalsMode {
+  readonly kind: 'ordinals';
+  /** It gives up if its groups take more memory than this. */
+  readonly statesBytesMax: number;
+  /** The aggregates whose keys the semi-joins of its scan look for. They run first. */
+  readonly subqueries?: readonly Aggregate<OrdinalsMode>[] | undefined;
+  /** Present if a HAVING clause rules out all other groups. It returns those nevertheless. */
   readonly needed?: NeededGroups | undefined;
+}
+
+/** Works like `ordinals` on one thread's part of the rows. */
+interface OnSomeRows extends Pick<OrdinalsMode, 'statesBytesMax' | 'subqueries'> {
+  /** It is absent if the splits or the time range of the scan already select the rows. */
+  readonly hashed?: HashedRows | undefined;
+}
+
+/** The rows in which the hash of one column falls into a share of all hashes. */
+export interface HashedRows {
+  readonly column: Operand;
+  /** They are applied to a string before it is hashed. */
+  readonly functions?: readonly TextFunction[] | undefined;
+  readonly share: Share;
+}
+
+/** It has all rows of its groups, so it returns their results. */
+export interface ShareMode extends OnSomeRows {
+  readonly kind: 'share';
+  /** If this is present, it returns no other groups. */
+  readonly needed?: NeededGroups | undefined;
+}
+
+/** Other threads have further rows of its groups, so it returns their states. */
+export interface PartialShareMode extends OnSomeRows {
+  readonly kind: 'partial-share';
 }
 
 /** The first groups in an order, or those with a number in a range. Keys are the first columns. */
@@ -122,8 +190,10 @@ export interface SeriesRows {
   readonly columns: readonly { readonly name: string; readonly source: KernelColumn }[];
 }
 
-export interface SeriesGroups extends Required<Pick<Aggregate, 'names' | 'blockBytesMax'>> {
+export interface SeriesGroups extends Pick<Aggregate, 'names'> {
   readonly kind: 'groups';
+  /** It gives up if its groups take more memory than this. */
+  readonly statesBytesMax: number;
   readonly kernel: ScanKernel;
 }
 
@@ -139,12 +209,14 @@ export interface Subplan extends Metered {
   /** Only promql/run-task.ts reads a task. Its inputs are scans by series. */
   readonly program: { readonly text: SqlTemplate } | { readonly task: unknown };
   readonly inputs: readonly Fragment[];
-  /** Present if it writes files for UNLOAD instead. Only statements/unload-parts.ts reads the plan. */
+  /**
+   * Present if it writes files for UNLOAD instead. Only statements/unload-parts.ts reads the plan.
+   */
   readonly files?: { readonly handover: Handover; readonly plan: unknown } | undefined;
   /** Whether its SQL has a further column, the partition of each row, by which they are sorted. */
   readonly isPartitioned?: boolean;
-  /** The size of the encoded rows at which it gives up. */
-  readonly groupsBytesMax: number;
+  /** It gives up if its encoded rows exceed this size. */
+  readonly sentBytesMax: number;
 }
 
 /** What an exchange sends to one thread or process. */
@@ -200,14 +272,25 @@ export interface OutputColumn {
   readonly source: StoredColumn;
 }
 
-export function aggregateOf(
+export function aggregateOf<Mode extends AggregateMode>(
   { keys, aggregates, time, seriesFilters, rowFilters }: ScanKernel,
-  { scanId, names }: Pick<Scan, 'scanId'> & Pick<Aggregate, 'names'>,
+  { scanId, names, mode }: Pick<Scan, 'scanId'> & Pick<Aggregate<Mode>, 'names' | 'mode'>,
   splits: readonly Split[],
-): Aggregate {
+): Aggregate<Mode> {
   const filter = { time, seriesFilters, rowFilters };
   const input = { kind: 'scan', scanId, splits, filter, columns: [] } as const;
-  return { kind: 'aggregate', keys, aggregates, names, input };
+  return { kind: 'aggregate', mode, keys, aggregates, names, input };
+}
+
+/** Returns the aggregates that compute the sub-queries of an aggregate's semi-joins. */
+export function subqueriesOf({ mode }: Aggregate): readonly Aggregate<OrdinalsMode>[] {
+  return ('subqueries' in mode && mode.subqueries) || [];
+}
+
+/** Returns the size of the encoded blocks at which a fragment gives up. */
+export function sentBytesMaxOf(subtree: Subtree): number {
+  const limited = subtree.kind === 'aggregate' ? subtree.mode : subtree;
+  return ('sentBytesMax' in limited ? limited.sentBytesMax : undefined) ?? Infinity;
 }
 
 /** Fuses an aggregate with the filter of its scan. */
@@ -285,15 +368,15 @@ export function withResults<F extends Fragment>(
     const results = resultsOf(each);
     for (const { found } of results.flatMap(({ tiles }) => tiles))
       if (found !== undefined) splits.push({ kind: 'tile', tile: found, place: splits.length });
-    return { kind: 'blocks', origin: 'exchange', blocks: results.flatMap(({ groups }) => groups) };
+    return { kind: 'blocks', origin: 'exchange', blocks: results.flatMap(({ blocks }) => blocks) };
   });
   return { ...withSplits(operator, splits), gathered };
 }
 
 /** The result of a fragment: groups, rows, or some of both. */
 export interface FragmentResult {
-  /** Blocks of groups or of found rows, each encoded by encodeGroups(). */
-  readonly groups: readonly Uint8Array[];
+  /** Encoded blocks: of states if the operator above merges them, and otherwise of rows. */
+  readonly blocks: readonly Uint8Array[];
   /** The partition of each of these blocks, if its subplan has any. */
   readonly partitions?: readonly number[] | undefined;
   /** One entry for each generation or object whose rows were read, in any order. */

@@ -27,7 +27,7 @@ export function exchangesBelow({ merging, fragments }: Exchange): readonly Excha
 /** Returns what a merging exchange runs, given the results of those below it. */
 export function overPartitions(exchange: Exchange, results: readonly FragmentResult[]): Exchange {
   const { readers, bytesMin } = assertDefined(exchange.merging, 'partitions');
-  const all = results.flatMap(({ groups }) => groups);
+  const all = results.flatMap(({ blocks }) => blocks);
   const partitions = results.flatMap((result) => result.partitions ?? []);
   const worthwhile = Math.floor(sumOf(all, ({ length }) => length) / bytesMin);
   const fragments = readers.slice(0, Math.max(1, worthwhile)).map((reader, nth, { length }) => {

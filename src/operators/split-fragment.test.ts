@@ -51,7 +51,7 @@ function partOf(tiles: readonly SnapshotDescriptor[], contested: readonly number
     ...all.filter((tile) => !competing.includes(tile)),
     ...(competing.length > 0 ? overlaps : []),
   ];
-  return aggregateOf(KERNEL, { scanId: 0, names: [] }, sources);
+  return aggregateOf(KERNEL, { scanId: 0, names: [], mode: { kind: 'partial' } }, sources);
 }
 
 const tilesIn = (fragment: Fragment): readonly TileSplit[] =>

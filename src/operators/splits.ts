@@ -40,7 +40,7 @@ export interface ObjectSplit extends DecodableObject {
   /** The requested rows. */
   readonly rows: RowBounds;
   /** Whether all rows are requested, so that the object's summary can stand in for them. */
-  readonly isWhole?: boolean;
+  readonly usesSummary?: boolean;
   /** The cache of its own in which the process that runs its fragment looks for it. */
   readonly cache?: 'series' | 'columns' | undefined;
   /** Whether the scan's filter leaves out whole row groups, so that no column is fetched ahead. */
@@ -102,7 +102,7 @@ export function isInMemory(source: Split): boolean {
     case 'tile':
       return true;
     case 'object':
-      return source.tile !== undefined && source.isWhole !== true;
+      return source.tile !== undefined && source.usesSummary !== true;
     case 'overlap':
       return source.objects.length === 0;
     case 'generation':

@@ -37,13 +37,8 @@ export const THRESHOLDS = {
    * has its own groups.
    */
   fragmentCellsMax: 16_000_000,
-  /** Rows for each thread that takes a share of many groups. All of them read every row's key. */
-  hashedRowsMin: 1_000_000,
-  /**
-   * The lookups of a row for which that pays: two for each key, and one for each aggregate. With
-   * four, two threads take 1.1 times as long as one, and with five or six 0.75 times.
-   */
-  hashedLookupsMin: 5,
+  /** Rows for each thread that takes a share of an aggregate on ordinals. */
+  sharedRowsMin: 250_000,
   /** Merging one column of a group takes as long as reading this many cells. */
   mergedCells: 20,
   /** Each fragment that scans files queues for a worker like a statement, in a bounded queue. */
@@ -182,6 +177,10 @@ export const COSTS = {
   sqlValueBytes: 32,
   /** The same for a list of values, which may be half empty and is copied when it grows. */
   listedValueBytes: 32,
+  /** A value of a sketch that is merged: its buckets, which are mostly empty, and its copies. */
+  countedValueBytes: 160,
+  /** A point of a time series that is merged, and so copied into a block and encoded. */
+  mergedPointBytes: 64,
   /** DuckDB holds a page compressed and uncompressed, and its strings in a dictionary or vector. */
   pageCopies: 4,
 

@@ -27,7 +27,7 @@ export {
 export { readObjectTiles } from './execute/object-tiles.ts';
 export { openRows, openTile } from './execute/open-tiles.ts';
 export { type ReadRequest, type ReadResult, serveRead } from './execute/read-request.ts';
-export { resultBlocks } from './execute/result-blocks.ts';
+export { resultBlocks } from './execute/row-blocks.ts';
 export {
   SAMPLED_ROWS_MIN,
   type Sample,

@@ -80,7 +80,7 @@ const LOWERED: Thresholds = {
   fileShareMax: 1,
   parallelCellsMin: 200,
   manyTextsMin: 3,
-  hashedRowsMin: 1,
+  sharedRowsMin: 1,
   mergedGroupRowsMin: 10_000,
   mergedBytesMin: 1,
   manySeriesMin: 1,

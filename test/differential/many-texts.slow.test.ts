@@ -117,14 +117,40 @@ describe.each([
     expect(await compare(sql)).toBe(false);
   });
 
+  const [FINISHED, MERGED] = ['aggregate of some groups', 'partial aggregate on ordinals'];
   test.each([
-    'SELECT visitor, count(*), sum(size), max(latency) FROM $ GROUP BY 1 ORDER BY 2 DESC, 1 OFFSET 2 LIMIT 150',
-    'SELECT service, url, min(size) FROM $ GROUP BY 1, 2 ORDER BY 3 NULLS FIRST, 2, 1 LIMIT 20',
-    'SELECT visitor, min(time), sum(size) FROM $ GROUP BY 1 HAVING count(*) > 1 AND sum(size) < 0',
-  ])('threads take shares of the groups: %s', async (sql) => {
+    [
+      'SELECT visitor, count(*), sum(size), max(latency) FROM $ GROUP BY 1 ORDER BY 2 DESC, 1 OFFSET 2 LIMIT 150',
+      FINISHED,
+    ],
+    [
+      'SELECT service, url, min(size) FROM $ GROUP BY 1, 2 ORDER BY 3 NULLS FIRST, 2, 1 LIMIT 20',
+      FINISHED,
+    ],
+    [
+      'SELECT visitor, min(time), sum(size) FROM $ GROUP BY 1 HAVING count(*) > 1 AND sum(size) < 0',
+      FINISHED,
+    ],
+    ['SELECT visitor, count(*) FROM $ GROUP BY 1', FINISHED],
+    [
+      'SELECT bin(time, 1s), count(DISTINCT visitor), count(DISTINCT url) FROM $ GROUP BY 1',
+      FINISHED,
+    ],
+    ['SELECT service, count(DISTINCT visitor), count(DISTINCT url) FROM $ GROUP BY 1', FINISHED],
+    ['SELECT size % 3, count(DISTINCT visitor), count(DISTINCT url) FROM $ GROUP BY 1', FINISHED],
+    [
+      'SELECT service, count(DISTINCT visitor), count(visitor), max(size) FROM $ GROUP BY 1',
+      MERGED,
+    ],
+    ['SELECT count(DISTINCT visitor), count(*) FROM $', MERGED],
+    [
+      'SELECT count(*), max(size) FROM $ WHERE visitor IN (SELECT visitor FROM $ WHERE size > 0)',
+      MERGED,
+    ],
+  ])('threads share %s', async (sql, operator) => {
     expect(await compare(sql)).toBe(true);
-    const plan = await database.query(`EXPLAIN ${sql.replace('$', 'iot.web')}`, 'columns');
-    expect(JSON.stringify(plan)).toContain('aggregate of some hashes');
+    const plan = await database.query(`EXPLAIN ${sql.replaceAll('$', 'iot.web')}`, 'columns');
+    expect(JSON.stringify(plan)).toContain(operator);
   });
 
   test('the newest row of each string is that of the reference', async () => {

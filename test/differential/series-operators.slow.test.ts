@@ -53,6 +53,8 @@ async function expectSame(
   await expectReferenceResult(database, sql, {
     executors: [pick(...EXECUTORS), pick('default', 'workers')],
     mayFail,
+    // The last bits of these functions depend on the order of the rows, or on the library.
+    approximate: Array(8).fill(/stddev|var|skew|kurt|sqrt|exp|unixtime/.test(sql)),
   });
   if (path) expect(await database.explain(text.replaceAll('$', 'iot.hot')), sql).toContain(path);
 }
@@ -81,6 +83,9 @@ function windowCall(partition: string): string {
     `${pick('min', 'max')}(${pick('d', 'big', 'odd', 'time')}) ${over} ${frame()})`,
     `${pick('sum', 'avg')}(${pick('d', 'n', 'odd', 'if(b, n)')}) ${over} ${pick('', frame())})`,
     `count(${pick('*', anyColumn())}) ${over} ${frame()})`,
+    `${pick('count_if(b)', 'count(*) FILTER (WHERE n > 3)', "sum(n) FILTER (WHERE s = 'idle')")} ${over} ${frame()})`,
+    `${pick('stddev', 'stddev_pop', 'variance', 'var_pop')}(${pick('d', 'n', 'odd')}) ${over} ${frame()})`,
+    `${pick('skewness', 'kurtosis')}(${pick('d', 'n', 'odd')}) ${over} ${frame()})`,
   );
 }
 
@@ -110,6 +115,50 @@ describe('windows', () => {
     await expectSame(`WITH w AS (${lagged}) ${query}`, 'series_windows');
   });
 
+  test.each([
+    'sum(greatest(d - p, 0)), max(least(n, m)), min(greatest(ts, t))',
+    'sum(sqrt(power(d - p, 2) + pow(n - m, 2)))',
+    'sum(asin(sqrt(power(sin(radians(d - p) / 2), 2))) * cos(pi() * degrees(p))), avg(atan2(d, p))',
+    'avg(exp(d / 100) + ln(abs(p) + 1) + log2(abs(d) + 1) + log10(abs(d) + 1) + cbrt(p) + atan(p))',
+    "sum(time - t), max(time - t), sum(date_diff('millisecond', time, t)), min(ts + (time - t))",
+    'avg(to_unixtime(time) - to_unixtime(t)), sum(to_milliseconds(t - time) % 7), max(to_nanoseconds(t) / 3)',
+    `count_if(time - t > ${span(0.002)}), count_if(ts BETWEEN t AND time), count_if(t + 1s <> time)`,
+    'count_if(s <> z), count_if(NOT (s = z)), count_if(s IS DISTINCT FROM z), count_if(n IS NOT DISTINCT FROM m)',
+    'count_if(b <> f), count_if(coalesce(d > p, f, true)), sum(CAST(d > p AS bigint)), count_if((d > p) IS NULL)',
+    'skewness(d - p), kurtosis(n)',
+  ])('are aggregated without SQL: %s', async (aggregates) => {
+    const lags = Object.entries({ p: 'd', m: 'n', t: 'time', z: 's', f: 'b' }).map(
+      ([name, column]) => `lag(${column}) OVER (PARTITION BY host ORDER BY time) AS ${name}`,
+    );
+    const sql = `SELECT host, ${aggregates} FROM (SELECT *, ${lags} FROM $) GROUP BY host`;
+    await expectSame(sql, undefined);
+    expect(await database.explain(sql.replace('$', 'iot.hot'))).toContain(
+      'aggregate of partitions',
+    );
+  });
+
+  test.each([
+    `SELECT host, session, count(*), min(time) FROM (SELECT *, sum(is_first) OVER w AS session FROM (
+       SELECT *, if(time - lag(time) OVER w < ${span(0.01)}, 0, 1) AS is_first FROM $ #) #) GROUP BY 1, 2`,
+    `SELECT host, count(*) FROM (SELECT *, avg(d) OVER (PARTITION BY host) AS mean,
+       stddev(d) OVER (PARTITION BY host) AS deviation FROM $) WHERE abs(d - mean) > deviation GROUP BY 1`,
+    `SELECT s, sum(seconds) FROM (SELECT s, date_diff('second', time, lead(time) OVER w) AS seconds
+       FROM $ #) GROUP BY 1`,
+  ])('stay in order until they are aggregated: %s', async (query) => {
+    const sql = query.replaceAll('#', 'WINDOW w AS (PARTITION BY host ORDER BY time)');
+    await expectSame(sql, undefined);
+    expect(await database.explain(sql.replace('$', 'iot.hot'))).toContain(
+      'aggregate of partitions',
+    );
+  });
+
+  test('fail for the greatest of a NaN, as SQL does', () =>
+    expectSame(
+      'SELECT sum(greatest(p, 0)) FROM (SELECT lag(odd) OVER (ORDER BY time) AS p FROM $)',
+      'series_windows',
+      true,
+    ));
+
   test('fail if a sum overflows, but not if only a total on the way does', async () => {
     const sum = (rows: number) => `sum(big) OVER (ORDER BY time ROWS ${rows} PRECEDING)`;
     await expectSame(`SELECT time, ${sum(0)} FROM $`, 'series_windows');
@@ -122,6 +171,12 @@ describe('windows', () => {
     await expectSame(`SELECT time, host, core, ${calls} FROM iot.ties`, 'series_windows');
   });
 });
+
+test.each([
+  "SELECT host, sum(date_diff('second', ts, time)), max(time - ts), max(greatest(time, ts)) FROM $ GROUP BY 1",
+  'SELECT to_milliseconds(time) / 600000, n % 3, skewness(d), kurtosis(odd) FROM $ GROUP BY 1, 2',
+  'SELECT host, to_unixtime(max(time)), CAST(count(*) / 2 AS double) FROM $ WHERE ts < time GROUP BY 1',
+])('kernels compute with times: %s', (sql) => expectSame(sql, 'kernels'));
 
 describe('ASOF joins', () => {
   test('find the same rows', async () => {

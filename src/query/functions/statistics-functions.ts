@@ -1,5 +1,6 @@
 /** Statistical functions: moments, buckets, distributions, confidence intervals and similarity. */
 
+import { CentralMoments, type Moment } from '../../base/numbers/central-moments.ts';
 import { defineFunctions } from './define-functions.ts';
 import { betaCdf, inverseBetaCdf, inverseNormalCdf, normalCdf } from './distributions.ts';
 
@@ -166,28 +167,10 @@ function readableSeconds(seconds: number): string {
   return parts.length === 0 ? '0 seconds' : parts.join(', ');
 }
 
-interface Moments {
-  readonly n: number;
-  readonly m2: number;
-  readonly m3: number;
-  readonly m4: number;
-}
-
-/** The moments of the values, updated value by value as in Trino. */
-function momentsOf(values: readonly (number | null)[]): Moments {
-  let [n, mean, m2, m3, m4] = [0, 0, 0, 0, 0];
-  for (const value of values) {
-    if (value === null) continue;
-    const before = n++;
-    const delta = value - mean;
-    const part = delta / n;
-    const term = delta * part * before;
-    mean += part;
-    m4 += term * part * part * (n * n - 3 * n + 3) + 6 * part * part * m2 - 4 * part * m3;
-    m3 += term * part * (n - 2) - 3 * part * m2;
-    m2 += term;
-  }
-  return { n, m2, m3, m4 };
+function momentOf(kind: Moment, values: readonly (number | null)[]): number | null {
+  const moments = new CentralMoments();
+  for (const value of values) if (value !== null) moments.add(value);
+  return moments.statistic(kind) ?? null;
 }
 
 export const statisticsFunctions = defineFunctions({
@@ -210,20 +193,8 @@ export const statisticsFunctions = defineFunctions({
     check(a > 0 && b > 0, 'a, b must be > 0');
     return inverseBetaCdf(a, b, p);
   },
-  /** Computed from population moments; NULL for fewer than three values. */
-  'fn_skewness(double[]) -> double': (values) => {
-    const { n, m2, m3 } = momentsOf(values);
-    return n < 3 ? null : (Math.sqrt(n) * m3) / m2 ** 1.5;
-  },
-  /** The excess kurtosis of a sample; NULL for fewer than four values. */
-  'fn_kurtosis(double[]) -> double': (values) => {
-    const { n, m2, m4 } = momentsOf(values);
-    if (n < 4) return null;
-    const variance = m2 / (n - 1);
-    const scale = (n * (n + 1)) / ((n - 1) * (n - 2) * (n - 3));
-    const excess = (-3 * (n - 1) * (n - 1)) / ((n - 2) * (n - 3));
-    return (scale * m4) / variance ** 2 + excess;
-  },
+  'fn_skewness(double[]) -> double': (values) => momentOf('skewness', values),
+  'fn_kurtosis(double[]) -> double': (values) => momentOf('kurtosis', values),
   'fn_width_bucket(double, double, double, bigint) -> bigint': equalBucket,
   'fn_width_bucket_among(double, double[]) -> bigint': bucketAmong,
   'fn_wilson_interval_lower(bigint, bigint, double) -> double': (successes, trials, z) =>

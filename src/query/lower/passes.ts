@@ -1,5 +1,5 @@
 /**
- * Generates the SQL that computes windows in passes (plan/window-passes.ts).
+ * Generates the SQL that computes windows or groupings in passes (plan/passes.ts).
  *
  * The passes are the iterations of a recursive CTE. DuckDB runs these strictly one after another,
  * streams the rows of each, and then frees its memory; it does none of this for the branches of a
@@ -14,10 +14,10 @@
  * The number of passes follows from a count of the input, so a selective filter leaves only one.
  */
 import { physicalType } from '../analyse/types.ts';
-import { columnName, type WindowPasses } from '../plan/api.ts';
+import { columnName, type Passes } from '../plan/api.ts';
 
 /** Returns the condition for the input rows of the current pass of the CTE `name`. */
-export function passCondition({ keys }: WindowPasses, name: string): string {
+export function passCondition({ keys }: Passes, name: string): string {
   const hash = `hash(${keys.map(columnName).join(', ')})`;
   return `${hash} % (SELECT max(passes) FROM ${name}) = (SELECT max(pass) FROM ${name})`;
 }
@@ -32,7 +32,7 @@ interface PassTexts {
 }
 
 /** Returns a SELECT of the results of all passes. */
-export function passesText({ columns, rowsMax }: WindowPasses, texts: PassTexts): string {
+export function passesText({ columns, rowsMax }: Passes, texts: PassTexts): string {
   const { name, input, pass } = texts;
   const names = columns.map(({ id }) => columnName(id));
   const nulls = columns.map(({ type }) => `CAST(NULL AS ${physicalType(type)})`);

@@ -29,9 +29,9 @@ import {
   columnName,
   conjunctsOf,
   isComparison,
+  type Passes,
   type PlanContext,
   type PlannedPasses,
-  type WindowPasses,
 } from '../plan/api.ts';
 import { asofConditionText } from './asof-condition.ts';
 import { aggregateText, directionText, windowText } from './calls.ts';
@@ -122,7 +122,7 @@ export class RelationLowering {
     return { ...this.#wrapped(select), where: [this.#pass.condition] };
   }
 
-  #inPasses(passes: WindowPasses): Select {
+  #inPasses(passes: Passes): Select {
     const name = this.#name('t');
     const input = this.#from(passes.input);
     this.#pass = { input: passes.input, condition: passCondition(passes, name) };

@@ -9,6 +9,7 @@ import type { Join, JoinCriteria, Relation, Sample } from './ast.ts';
 import type { Cursor } from './cursor.ts';
 import { parseAlias, parseIdentifier, parseQualifiedName } from './names.ts';
 import { opensQuery } from './parentheses.ts';
+import { rejectUnsupportedClause } from './unsupported.ts';
 
 /** Reads the relations after FROM. Those separated by commas are cross joined. */
 export function parseFrom(cursor: Cursor): Relation {
@@ -68,6 +69,7 @@ function parseAsofJoin(cursor: Cursor, left: Relation): Join {
   if (type === undefined) throw cursor.error('JOIN or LEFT JOIN');
   const right = parseRelation(cursor);
   const criteria = parseCriteria(cursor);
+  rejectUnsupportedClause(cursor);
   return { kind: 'join', type, left, right, criteria, asof: true, at: left.at };
 }
 
@@ -97,6 +99,7 @@ function parseCriteria(cursor: Cursor): JoinCriteria {
 /** Reads a relation with its alias and sampling, but without joins. */
 function parseSampled(cursor: Cursor): Relation {
   const relation = parseAliased(cursor);
+  rejectUnsupportedClause(cursor);
   return parseSample(cursor, relation) ?? relation;
 }
 
@@ -116,6 +119,7 @@ function parseSample(cursor: Cursor, relation: Relation): Sample | undefined {
 
 function parseAliased(cursor: Cursor): Relation {
   const relation = parsePrimary(cursor);
+  rejectUnsupportedClause(cursor);
   const alias = isAsofKeyword(cursor) ? undefined : parseAlias(cursor);
   if (alias === undefined) return relation;
   const columns = cursor.isSymbol('(') ? cursor.enclosedList(parseIdentifier) : [];

@@ -1,6 +1,6 @@
 /**
- * Names the statements of other databases that do not exist here, and says what to use instead.
- * They are recognised by their first words. Any other text gets the usual syntax error.
+ * Names the statements and clauses of other databases that do not exist here, and says what to use
+ * instead. They are recognised by their first words. Any other text gets the usual syntax error.
  */
 import type { Position } from './ast.ts';
 import type { Cursor } from './cursor.ts';
@@ -14,6 +14,15 @@ const NO_INDEXES =
 const NO_TRANSACTIONS = 'There are no transactions: each statement takes effect by itself.';
 const NO_SESSION = 'The Query API has no sessions: Trino clients do.';
 const NO_MAINTENANCE = 'Compaction and statistics are automatic.';
+
+const NO_PIVOT =
+  "Write one aggregate for each column: SELECT time, avg(x) FILTER (WHERE device = 'a') AS a, … " +
+  'GROUP BY time.';
+const NO_UNPIVOT =
+  "Write CROSS JOIN UNNEST(ARRAY['a', 'b'], ARRAY[a, b]) AS u (name, value), or use UNION ALL.";
+const NO_TOLERANCE =
+  'Write a ASOF JOIN b ON … AND a.time >= b.time WHERE b.time >= a.time - 10s. To keep the rows ' +
+  'without a recent match, use ASOF LEFT JOIN and select if(b.time >= a.time - 10s, b.x).';
 
 /** The first words of a statement, and the advice. The first group of a pattern is its name. */
 const STATEMENTS: readonly (readonly [RegExp, string])[] = [
@@ -38,23 +47,44 @@ const STATEMENTS: readonly (readonly [RegExp, string])[] = [
   [/^(START TRANSACTION) /, NO_TRANSACTIONS],
   [/^(USE) \w/, `${NO_SESSION} Write table names as database.table.`],
   [/^(SET SESSION|RESET SESSION|SET TIME ZONE|PREPARE|EXECUTE) \w/, NO_SESSION],
+  [/^(PIVOT) [\w(]/, NO_PIVOT],
+  [/^(UNPIVOT) [\w(]/, NO_UNPIVOT],
   [/^(VACUUM) /, NO_MAINTENANCE],
   [/^(OPTIMIZE|ANALYZE) TABLE /, NO_MAINTENANCE],
   [/^(EXPLAIN(?: ANALYZE)? (?:INSERT|CREATE|DROP)) /, 'EXPLAIN accepts the query by itself.'],
 ];
+
+/**
+ * The same for the words that follow a table or a join. None of them is reserved, so each pattern
+ * goes on until the word can no longer be an alias, as it is in `FROM t pivot (a, b)`.
+ */
+const CLAUSES: typeof STATEMENTS = [
+  [/^(PIVOT) \( \w+ \( /, NO_PIVOT],
+  [/^(UNPIVOT) (?:\( \w+ FOR|(?:IN|EX)CLUDE NULLS) /, NO_UNPIVOT],
+  [/^(TOLERANCE) (?:short-interval|integer|string|invalid|INTERVAL) /, NO_TOLERANCE],
+];
+const CLAUSE_WORDS: ReadonlySet<string> = new Set(['PIVOT', 'UNPIVOT', 'TOLERANCE']);
 
 /** No pattern is longer. */
 const WORDS_MAX = 4;
 
 /** Throws if the text begins like a statement that is not supported. */
 export function rejectUnsupported(cursor: Cursor): void {
-  if (cursor.isWord('SELECT') || cursor.isWord('WITH')) return;
+  if (!cursor.isWord('SELECT') && !cursor.isWord('WITH')) rejectAny(STATEMENTS, cursor);
+}
+
+/** Throws if an unsupported clause of a table or a join begins here. */
+export function rejectUnsupportedClause(cursor: Cursor): void {
+  if (cursor.isAnyWord(CLAUSE_WORDS)) rejectAny(CLAUSES, cursor);
+}
+
+function rejectAny(patterns: typeof STATEMENTS, cursor: Cursor): void {
   let start = '';
   for (let ahead = 0; ahead < WORDS_MAX && cursor.peek(ahead).kind !== 'end'; ahead++) {
     const { kind, word, text } = cursor.peek(ahead);
     start += `${word || (kind === 'symbol' ? text : kind)} `;
   }
-  for (const [pattern, advice] of STATEMENTS) {
+  for (const [pattern, advice] of patterns) {
     const [, name] = pattern.exec(start) ?? [];
     if (name !== undefined) throw unsupported(cursor.at, name, advice);
   }

@@ -3,7 +3,7 @@
  * changes nothing: the caller keeps what the plan needs, and fills the caches.
  *
  * Native operators come first, and SQL computes what they leave. If one gives up while it runs, the
- * plan is chosen again with `hasManyGroups`. Other processes then run only subplans.
+ * plan is chosen again with `hasGivenUp`. Other processes then run only subplans.
  */
 
 import type { FastPaths } from '../../base/fast-paths.ts';
@@ -42,7 +42,7 @@ export function choosePlan(
   given: Resources,
 ): Choice | undefined {
   const { plan, fastPaths } = query;
-  const resources = given.hasManyGroups ? withoutSharing(given) : given;
+  const resources = given.hasGivenUp ? withoutSharing(given) : given;
   const choices = new ScanChoices(statistics, resources, fastPaths);
   const choosing = { query, statistics, choices, resources };
   const divided =
@@ -79,7 +79,11 @@ function chooseRoot(tables: readonly ScannedTable[], choosing: Choosing): Rooted
     if (aggregate !== undefined) aggregates.push(aggregate);
   }
   const [input] = aggregates;
-  if (direct && input && !(input.isWhole && sortsMany(direct, resources.thresholds)))
+  if (
+    direct &&
+    input &&
+    !(input.mode.kind === 'ordinals' && sortsMany(direct, resources.thresholds))
+  )
     return { logical, root: { kind: 'output', result: direct, input } };
   return sqlOver({ aggregates, promql }, query, choices, resources);
 }

@@ -20,6 +20,7 @@ import {
   type Ordered,
   type Scan,
   type Subplan,
+  subqueriesOf,
   withResults,
 } from '../../operators/api.ts';
 import type { MetricsTask } from '../../promql/api.ts';
@@ -96,7 +97,7 @@ export function inputsOf(operator: Operator): readonly Operator[] {
     case 'promql':
       return operator.task.scans.flat().map(({ input }) => input);
     case 'aggregate':
-      return [operator.input, ...(operator.gathered ?? []), ...(operator.subqueries ?? [])];
+      return [operator.input, ...(operator.gathered ?? []), ...subqueriesOf(operator)];
     case 'scan':
       return operator.gathered ?? [];
     case 'exchange':
@@ -134,7 +135,9 @@ export function mapInputs<O extends Operator>(
     }
     case 'aggregate': {
       const [input, gathered] = [map(operator.input), operator.gathered?.map(map)];
-      return { ...parent, input, gathered, subqueries: operator.subqueries?.map(map) };
+      const subqueries = subqueriesOf(operator).map(map);
+      const mode = subqueries.length > 0 ? { ...operator.mode, subqueries } : operator.mode;
+      return { ...parent, input, gathered, mode };
     }
     case 'scan':
       return { ...parent, gathered: operator.gathered?.map(map) };

@@ -35,11 +35,9 @@ import {
   type Scan,
   type Split,
   scanOf,
-  sharesOf,
   splitFragment,
   summedCells,
   type Thresholds,
-  textKeyOf,
   textsParsed,
   textsParsedBy,
   withExchange,
@@ -48,6 +46,7 @@ import {
 import { sampledSeriesGroups } from '../../scan/api.ts';
 import type { DirectResult } from '../plan/api.ts';
 import type { Resources } from './choose/statistics.ts';
+import { dividedOrdinals } from './divide-ordinals.ts';
 import { nearBins, readsNearBins } from './near-bins.ts';
 import { isFragment, type Output, type PhysicalPlan } from './physical-plan.ts';
 import { filterBytes } from './rules/filter-cost.ts';
@@ -97,7 +96,10 @@ function groupsFit(aggregate: Aggregate, result: DirectResult, limits: Threshold
   const { splits } = aggregate.input;
   const kernel = kernelOf(aggregate);
   // The aggregate gives up if a summary turns out to be of no use.
-  if (aggregate.isWhole || !splits.every((split) => isInMemory(split) || isSummed(split)))
+  if (
+    !hasMergeableStates(aggregate) ||
+    !splits.every((split) => isInMemory(split) || isSummed(split))
+  )
     return false;
   // The time that a pattern takes is hard to foresee.
   if (textsParsedBy(kernel) + textsParsed(kernel.seriesFilters) > 0) return false;
@@ -110,6 +112,10 @@ function groupsFit(aggregate: Aggregate, result: DirectResult, limits: Threshold
   const read =
     isGuessed || result.limit === undefined ? cells : nearCells(aggregate, result, cells);
   return read + merged * limits.mergedCells <= limits.inPlaceCellsMax;
+}
+
+function hasMergeableStates({ mode }: Aggregate): boolean {
+  return mode.kind === 'streaming' || mode.kind === 'final';
 }
 
 function readsRewrittenRows(split: Split): boolean {
@@ -139,7 +145,7 @@ function groupsIn(aggregate: Aggregate): number {
 }
 
 function isSummed(split: Split): split is ObjectSplit {
-  return split.kind === 'object' && split.isWhole === true;
+  return split.kind === 'object' && split.usesSummary === true;
 }
 
 type Placement = Pick<Resources, 'thresholds' | 'memory' | 'readers'>;
@@ -169,14 +175,22 @@ export function withLocalExchanges(
 
 function divided(operator: Fragment, placement: Placement, result?: DirectResult): Fragment {
   if (operator.kind === 'by-series') return operator;
-  const fragments =
-    operator.kind === 'scan'
-      ? searchFragments(operator, placement)
-      : operator.isWhole
-        ? hashFragments(operator, placement, result)
-        : aggregateFragments(operator, placement);
-  if (fragments.length < 2) return operator;
-  return withExchange(withSplits(operator, []), 'threads', fragments);
+  if (operator.kind === 'scan')
+    return above(operator, searchFragments(operator, placement)) ?? operator;
+  if (operator.mode.kind === 'ordinals')
+    return dividedOrdinals({ ...operator, mode: operator.mode }, placement, result) ?? operator;
+  if (!hasMergeableStates(operator)) return operator;
+  return (
+    above({ ...operator, mode: { kind: 'final' } }, aggregateFragments(operator, placement)) ??
+    operator
+  );
+}
+
+/** Puts an operator above fragments that read its splits. Returns undefined unless there are two. */
+function above(operator: Fragment, fragments: readonly Fragment[]): Fragment | undefined {
+  return fragments.length < 2
+    ? undefined
+    : withExchange(withSplits(operator, []), 'threads', fragments);
 }
 
 /**
@@ -204,36 +218,11 @@ function searchFragments(scan: Scan, { readers, thresholds }: Placement): readon
   if (streamedRows !== undefined) return [];
   const isSearched = readsAllRows(scan, thresholds) || (filter.rowFilters.length > 0 && !top);
   if (!isSearched || splits.some(({ kind }) => kind === 'overlap')) return [];
-  return splitFragment({ ...scan, gathered: undefined }, readers!.threads, thresholds);
-}
-
-/**
- * Divides an aggregate of many strings by their hashes, if each thread can drop most of its groups.
- * Passing a string on takes as long as grouping a dozen rows.
- */
-function hashFragments(
-  aggregate: Aggregate,
-  { readers, thresholds }: Placement,
-  result: DirectResult | undefined,
-): readonly Aggregate[] {
-  const { input, names, keys, subqueries } = aggregate;
-  if (names.length + keys.length < thresholds.hashedLookupsMin) return [];
-  const { order = [], limit, offset = 0n } = result ?? {};
-  const isTop = limit !== undefined && order.every(({ column }) => column < names.length);
-  const needed = isTop
-    ? ({ kind: 'top', order, count: Number(limit + offset) } as const)
-    : aggregate.needed;
-  if (needed === undefined || subqueries !== undefined || !textKeyOf(aggregate)) return [];
-  // Each thread would decode the whole file.
-  if (input.splits.some((split) => split.kind === 'object' && !split.isCached)) return [];
-  const { threads, groupsBytesMax } = readers!;
-  const worthwhile = Math.floor(rowsOf(extentsOf(input.splits)) / thresholds.hashedRowsMin);
-  return sharesOf(Math.min(threads, worthwhile)).map((share) => ({
-    ...aggregate,
-    share,
-    needed,
-    groupsBytesMax,
-  }));
+  return splitFragment(
+    { ...scan, gathered: undefined, foundBytesMax: 0 },
+    readers!.threads,
+    thresholds,
+  );
 }
 
 /**
@@ -251,7 +240,8 @@ function aggregateFragments(
   if (kernelCells(kernel, input.splits) < thresholds.parallelCellsMin) return [];
   if (aggregates.some(({ kind }) => kind === 'time-series')) return [];
   if (!isDivisible(kernel)) return [];
-  const whole = { ...aggregate, gathered: undefined, groupsBytesMax };
+  const mode = { kind: 'partial', sentBytesMax: groupsBytesMax } as const;
+  const whole = { ...aggregate, gathered: undefined, mode };
   const fragments = splitFragment(whole, threads, thresholds);
   const tiles = input.splits.filter(isInMemory);
   const cells = kernelCells(kernel, tiles);

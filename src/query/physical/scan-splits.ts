@@ -32,13 +32,16 @@ export class ScanSplits {
     this.#magnetic = magnetic;
   }
 
-  all({ hot, objects, overlaps }: TileSources): readonly Split[] {
-    return [...this.tiles(hot), ...this.objects(objects), ...this.overlaps(overlaps)];
+  all({ inMemory, objects, overlaps }: TileSources): readonly Split[] {
+    return [...this.tiles(inMemory), ...this.objects(objects), ...this.overlaps(overlaps)];
   }
 
   /** Pass the filters only for tiles whose rows need no deduplication. */
-  tiles(hot: readonly MemorySource[], filters?: Pick<Filter, 'rowFilters'>): readonly TileSplit[] {
-    return withKnownCodes(hot, filters?.rowFilters).map(({ descriptor: tile }) => ({
+  tiles(
+    inMemory: readonly MemorySource[],
+    filters?: Pick<Filter, 'rowFilters'>,
+  ): readonly TileSplit[] {
+    return withKnownCodes(inMemory, filters?.rowFilters).map(({ descriptor: tile }) => ({
       kind: 'tile',
       tile,
       place: this.#ordinal++,
@@ -46,11 +49,11 @@ export class ScanSplits {
   }
 
   overlaps(overlaps: readonly Overlap[]): readonly OverlapSplit[] {
-    return overlaps.map(({ objects, hot, scanned }) => {
+    return overlaps.map(({ objects, inMemory, scanned }) => {
       return {
         kind: 'overlap',
         objects: this.objects(objects),
-        tiles: this.tiles(hot),
+        tiles: this.tiles(inMemory),
         ...(scanned && { scanned }),
       };
     });
@@ -65,12 +68,15 @@ export class ScanSplits {
     });
   }
 
-  /** Describes objects whose summaries may be used. `hot` has the rows of the cached ones. */
-  summed(objects: readonly TileObject[], hot: readonly MemorySource[]): readonly ObjectSplit[] {
-    const decoded = new Map(hot.map((source) => [source.object, source.descriptor]));
+  /** Describes objects whose summaries may be used. `inMemory` has the rows of the cached ones. */
+  summed(
+    objects: readonly TileObject[],
+    inMemory: readonly MemorySource[],
+  ): readonly ObjectSplit[] {
+    const decoded = new Map(inMemory.map((source) => [source.object, source.descriptor]));
     return this.objects(objects).map((source, at) => {
       const tile = decoded.get(objects[at]);
-      return { ...source, isWhole: true, ...(tile && { tile }) };
+      return { ...source, usesSummary: true, ...(tile && { tile }) };
     });
   }
 }

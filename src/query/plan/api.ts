@@ -11,6 +11,7 @@ export { type Probe, probeOf } from './join-keys.ts';
 export { seriesFiltersOf } from './kernel-filter.ts';
 export type { PlannedKernel } from './kernel-rule.ts';
 export { columnOf, operationOf } from './new-expressions.ts';
+export { type Passes, type PlannedPasses, planPasses } from './passes.ts';
 export type { PlanContext } from './plan-context.ts';
 export { planQuery, planQueryInSteps, type QueryPlan, sqlPlan } from './plan-query.ts';
 export { conjunctsOf, isComparison } from './predicate.ts';
@@ -34,4 +35,3 @@ export {
   partWithin,
   SENT_TYPES,
 } from './subplans/cuts.ts';
-export { type PlannedPasses, type WindowPasses, windowPasses } from './window-passes.ts';

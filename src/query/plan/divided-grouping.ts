@@ -17,14 +17,7 @@
 import { noOtherFields } from '../../base/fast-paths.ts';
 import { conjunction, literal } from '../analyse/build.ts';
 import { columnsMadeIn } from '../analyse/tree.ts';
-import type {
-  AggregateCall,
-  Column,
-  ComputedColumn,
-  Expression,
-  Relation,
-  RelationOf,
-} from '../analyse/typed.ts';
+import type { AggregateCall, Column, Expression, Relation, RelationOf } from '../analyse/typed.ts';
 import { BOOLEAN, INTERVAL_DAY_SECOND, TIMESTAMP } from '../analyse/types.ts';
 import { AggregateDivider } from './aggregate-divider.ts';
 import { GroupReader } from './group-reader.ts';
@@ -32,7 +25,7 @@ import { readFilters } from './kernel-filter.ts';
 import { complete, KernelInput } from './kernel-input.ts';
 import { groupingOf, kernelOf, type PlannedKernel } from './kernel-rule.ts';
 import type { LiftedJoin } from './lookup-joins.ts';
-import { callOf, columnOf, type NewColumn } from './new-expressions.ts';
+import { callOf, columnOf, extended, type NewColumn } from './new-expressions.ts';
 import type { PlanContext } from './plan-context.ts';
 import { conjunctsOf } from './predicate.ts';
 import { trim } from './trim.ts';
@@ -162,10 +155,6 @@ function partialGroups(
     aggregates,
     groupings: [],
   };
-}
-
-export function extended(input: Relation, additions: readonly ComputedColumn[]): Relation {
-  return additions.length === 0 ? input : { kind: 'extend', input, additions };
 }
 
 /** Returns the relation without these conditions of its filters. */

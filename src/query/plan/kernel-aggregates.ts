@@ -4,12 +4,12 @@
  */
 import { assertNever } from '../../base/assert.ts';
 import { noOtherFields } from '../../base/fast-paths.ts';
+import type { Moment } from '../../base/numbers/central-moments.ts';
 import type {
   Computed,
   ComputedType,
   Edge,
   KernelAggregate,
-  Moment,
   Operand,
   PairStatistic,
   RowFilter,
@@ -46,6 +46,7 @@ export const KERNEL_AGGREGATES = new Map<string, CallKind>([
   ['min_by<T, K orderable>(T, K) -> T', 'first'],
   ['max_by<T, K orderable>(T, K) -> T', 'last'],
   ['sum(bigint) -> bigint', 'sum-integer'],
+  ['sum(interval day to second) -> interval day to second', 'sum-integer'],
   ['sum(double) -> double', 'sum'],
   ['avg(double) -> double', 'avg'],
   ['stddev(double) -> double', 'stddev_samp'],
@@ -54,6 +55,8 @@ export const KERNEL_AGGREGATES = new Map<string, CallKind>([
   ['variance(double) -> double', 'var_samp'],
   ['var_samp(double) -> double', 'var_samp'],
   ['var_pop(double) -> double', 'var_pop'],
+  ['skewness(double) -> double', 'skewness'],
+  ['kurtosis(double) -> double', 'kurtosis'],
   ['corr(double, double) -> double', 'corr'],
   ['covar_samp(double, double) -> double', 'covar_samp'],
   ['covar_pop(double, double) -> double', 'covar_pop'],
@@ -174,7 +177,7 @@ export class AggregateReader {
   }
 
   #doubleOf(argument: Expression): Operand<ColumnRef> | undefined {
-    const column = this.#input.doubleOf(argument) ?? this.#rows.computed(argument);
+    const column = this.#input.doubleOf(argument) ?? this.#rows.summand(argument);
     const isDouble = column?.kind !== 'computed' || column.type === 'double';
     return isDouble ? column : undefined;
   }
@@ -227,6 +230,8 @@ function filtered(aggregate: Aggregate, when: RowFilter<ColumnRef>): Aggregate |
     case 'stddev_pop':
     case 'var_samp':
     case 'var_pop':
+    case 'skewness':
+    case 'kurtosis':
     case 'corr':
     case 'covar_samp':
     case 'covar_pop':

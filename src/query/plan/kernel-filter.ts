@@ -4,6 +4,7 @@ import {
   type Computed,
   type ComputedType,
   type Filter,
+  type KernelComparison,
   narrowed,
   type Operand,
   type RowFilter,
@@ -13,9 +14,11 @@ import {
 } from '../../operators/api.ts';
 import type { ColumnRef } from '../analyse/schema-lookup.ts';
 import type { Expression, ExpressionOf } from '../analyse/typed.ts';
+import { BIGINT, BOOLEAN } from '../analyse/types.ts';
 import { ConditionReader, isBoolean, numberOf } from './condition-reader.ts';
 import { foldToNanos } from './fold.ts';
 import { complete, type KernelInput } from './kernel-input.ts';
+import { operationOf } from './new-expressions.ts';
 import type { PlanContext } from './plan-context.ts';
 import { type Compared, isComparison, isMeasure, undecided } from './predicate.ts';
 import { type Choice, ValueReader } from './value-reader.ts';
@@ -146,7 +149,7 @@ export class RowReader extends ValueReader<ColumnRef> {
         return operand && { kind: 'not', operand };
       }
       case 'is-null': {
-        const column = this.operand(condition.value);
+        const column = this.operand(condition.value) ?? this.#asNumber(condition.value);
         return column
           ? { kind: 'is-null', column }
           : this.conditions.derivedIsNull(condition.value);
@@ -164,6 +167,11 @@ export class RowReader extends ValueReader<ColumnRef> {
       case 'between':
       case 'operation':
         return this.#comparison(condition);
+      case 'case':
+      case 'coalesce': {
+        const column = this.#asNumber(condition);
+        return column && { kind: 'compare', column, operator: '=', value: 1n };
+      }
       default:
         return undefined;
     }
@@ -178,20 +186,57 @@ export class RowReader extends ValueReader<ColumnRef> {
 
   protected override columnOf(expression: Expression) {
     const column = this.#input.sourceOf(expression);
-    return column && isMeasure(column) ? { column, type: column.type } : undefined;
+    const isNumber = column !== undefined && (isMeasure(column) || column.kind === 'time');
+    return isNumber ? { column, type: column.type } : undefined;
+  }
+
+  /** Computes a boolean as 0 or 1. Returns undefined for other types. */
+  #asNumber(flag: Expression): Computed<ColumnRef> | undefined {
+    if (flag.type.kind !== 'boolean') return undefined;
+    return this.computed({ kind: 'cast', mode: 'coerce', type: BIGINT, value: flag });
   }
 
   #comparison(condition: ExpressionOf<'between' | 'operation'>): OfRows | undefined {
     const compared = this.conditions.compared(condition);
-    if (compared !== undefined) {
-      const filters = complete(compared.map((each) => this.#compared(each)));
-      return filters && allOf(filters);
+    const filters = compared && complete(compared.map((each) => this.#compared(each)));
+    if (filters !== undefined) return allOf(filters);
+    if (condition.kind === 'between') {
+      const { value, low, high } = condition;
+      const ends = [operationOf('>=', value, low), operationOf('<=', value, high)];
+      return this.filter({ kind: 'and', type: BOOLEAN, operands: ends });
     }
-    if (condition.kind !== 'operation' || !isComparison(condition.operator)) return undefined;
     const { operator, operands } = condition;
-    const [left, right] = operands.map((each) => this.computed(each));
+    if (operator === 'is distinct from') return this.#distinct(operands[0]!, operands[1]!);
+    if (!isComparison(operator)) return undefined;
+    if (operands[0]!.type.kind === 'varchar') return this.#ofTwoTexts(operator, operands);
+    const [left, right] = operands.map((each) => this.#asNumber(each) ?? this.computed(each));
     if (left === undefined || right === undefined || left.type !== right.type) return undefined;
     return { kind: 'compare-two', operator, columns: [left, right] };
+  }
+
+  #ofTwoTexts(operator: KernelComparison, operands: readonly Expression[]): OfRows | undefined {
+    const [column, x] = operands.map((each) => this.#input.sourceOf(each));
+    if (!(column && x && isMeasure(column) && isMeasure(x))) return undefined;
+    const same = { kind: 'same-text', column, x } as const;
+    if (operator === '=') return same;
+    return operator === '<>' ? { kind: 'not', operand: same } : undefined;
+  }
+
+  /** Doubles are left to SQL, because NaN is not distinct from itself, although it is unequal. */
+  #distinct(a: Expression, b: Expression): OfRows | undefined {
+    if (a.type.kind === 'double') return undefined;
+    const differs = this.filter(operationOf('<>', a, b));
+    const [lacksA, lacksB] = [a, b].map((value) =>
+      this.filter({ kind: 'is-null', type: BOOLEAN, value }),
+    );
+    if (!(differs && lacksA && lacksB)) return undefined;
+    const [hasA, hasB] = [lacksA, lacksB].map((operand) => ({ kind: 'not', operand }) as const);
+    const cases = [
+      [hasA!, hasB!, differs],
+      [hasA!, lacksB],
+      [lacksA, hasB!],
+    ];
+    return { kind: 'or', operands: cases.map((operands) => ({ kind: 'and', operands })) };
   }
 
   #compared({ operator, value, constant }: Compared): OfRows | undefined {
@@ -205,7 +250,7 @@ export class RowReader extends ValueReader<ColumnRef> {
       const column = this.#input.doubleOf(value) ?? this.computed(value);
       return column && { kind: 'compare', column, operator, value: number };
     }
-    const { kind } = constant.type;
+    const kind = constant.type.kind === 'interval-day-second' ? 'bigint' : constant.type.kind;
     const integer = foldToNanos(constant, this.#context);
     if (integer === undefined || (kind !== 'bigint' && kind !== 'timestamp')) return undefined;
     const column = this.operand(value);

@@ -7,6 +7,8 @@ import type { ResolvedCall } from '../analyse/functions/resolve.ts';
 import type {
   AggregateCall,
   Column,
+  Comparison,
+  ComputedColumn,
   Expression,
   Relation,
   UnnestedArray,
@@ -26,7 +28,7 @@ export function callOf(name: string, args: readonly Expression[]): Expression {
 }
 
 export function operationOf(
-  operator: '/' | '=' | '>=' | '<',
+  operator: Comparison | '+' | '-' | '/',
   ...operands: readonly Expression[]
 ): Expression {
   const found = resolveOperator(
@@ -51,6 +53,10 @@ export function aggregateOf(
   const { overload, result, values } = resolved(name, args);
   const column = newColumn(result);
   return { column, overload, arguments: values, distinct: false, orderBy: [] };
+}
+
+export function extended(input: Relation, additions: readonly ComputedColumn[]): Relation {
+  return additions.length === 0 ? input : { kind: 'extend', input, additions };
 }
 
 /** Repeats each row of the input for each element of its array. */

@@ -16,9 +16,10 @@ import { anyWithin, walk } from '../analyse/tree.ts';
 import type { Expression, Relation, ScanId, WindowCall } from '../analyse/typed.ts';
 import { readFilters } from './kernel-filter.ts';
 import { belongsToSeries, KernelInput } from './kernel-input.ts';
-import { columnResolver, ctesUsedOnce, type Pipeline, pipelineOf } from './pipelines.ts';
+import { columnResolver, type Pipeline, pipelineOf } from './pipelines.ts';
 import type { PlanContext } from './plan-context.ts';
 import { conjunctsOf, isMeasure } from './predicate.ts';
+import { keyTextOf } from './typed-keys.ts';
 
 const RANKS: ReadonlySet<string> = new Set(['row_number', 'rank', 'dense_rank']);
 /** The constant with which each operator is true only for the first rank. */
@@ -26,11 +27,9 @@ const FIRST_RANK_BOUNDS: Readonly<Record<string, number>> = { '=': 1, '<=': 1, '
 
 export function scansOfNewestRanks(root: Relation, context: PlanContext): ReadonlySet<ScanId> {
   const scans = new Set<ScanId>();
-  let ctes: ReturnType<typeof ctesUsedOnce> | undefined;
   const relation = (each: Relation): void => {
     if (each.kind !== 'filter' || each.input.kind === 'scan') return;
-    ctes ??= ctesUsedOnce(root);
-    const pipeline = pipelineOf(each, ctes);
+    const pipeline = pipelineOf(each);
     if (pipeline && keepsNewest(pipeline, context)) scans.add(pipeline.scan.scan);
   };
   walk(root, { relation });
@@ -89,7 +88,7 @@ function ranksNewestFirst(call: WindowCall, input: KernelInput): boolean {
   const { expression, descending, nullsFirst: _nullsFirst, ...restOfKey } = first;
   noOtherFields(restOfKey);
   const isOfSeries = (key: Expression): boolean => {
-    const source = input.sourceOf(key);
+    const source = input.sourceOf(keyTextOf(input.resolve(key)));
     return source !== undefined && belongsToSeries(source);
   };
   return descending && input.sourceOf(expression)?.kind === 'time' && partitionBy.every(isOfSeries);

@@ -1,6 +1,7 @@
 /**
- * Finds windows that are computed in several passes over their table, because their rows are too
- * many to sort at once. Each pass computes whole partitions, so the result is the same.
+ * Finds the windows and groupings that SQL has to compute in several passes over their rows,
+ * because these do not fit in memory together. A hash of the keys assigns each partition or group
+ * to one pass, so the result is the same.
  *
  *     aggregate                          runs once, over the rows of all passes
  *       filter step < 0               ┐
@@ -9,32 +10,44 @@
  *             scan                    ┘
  *
  * DuckDB spills the input of a window to disk, but in a few pieces whose number does not grow with
- * the rows, and each piece must fit in memory. lower/passes.ts generates the SQL.
+ * the rows, and each piece must fit in memory. It cannot spill the values that an aggregate such as
+ * array_agg() or a percentile collects at all. lower/passes.ts generates the SQL.
  */
 
 import { noOtherFields } from '../../base/fast-paths.ts';
 import { sumOf } from '../../base/numbers/arithmetic.ts';
-import { inputsOf } from '../analyse/tree.ts';
-import type { Column, ColumnId, Cte, CteId, Relation, ScanId } from '../analyse/typed.ts';
+import { inputsOf, isVolatileCall, subqueryOf, walk } from '../analyse/tree.ts';
+import type {
+  AggregateCall,
+  Column,
+  ColumnId,
+  Relation,
+  RelationOf,
+  ScanId,
+  WindowCall,
+} from '../analyse/typed.ts';
 import { belongsToSeries } from './kernel-input.ts';
-import { columnResolver, ctesUsedOnce, type Pipeline, pipelineOf, type Step } from './pipelines.ts';
+import { columnResolver, type Pipeline, pipelineOf, type Step } from './pipelines.ts';
 import { conjunctsOf } from './predicate.ts';
+import { scansOf } from './scan-plan.ts';
 
-export interface WindowPasses {
-  readonly scan: ScanId;
+export interface Passes {
   /** What each pass computes, and its columns. */
   readonly relation: Relation;
   readonly columns: readonly Column[];
-  /** The input of the lowest window within `relation`. Each pass reads a share of its rows. */
+  /** The input of its grouping or of its lowest window. Each pass reads a share of its rows. */
   readonly input: Relation;
-  /** Columns of `input` that every window partitions by. Their hash selects the pass of a row. */
+  /**
+   * Columns of `input` that all rows of a partition or group have in common. Their hash selects the
+   * pass of a row.
+   */
   readonly keys: readonly ColumnId[];
   /** The average number of rows of `input` in a pass is at most this. */
   readonly rowsMax: number;
 }
 
 /** The passes that replace relations of a plan. */
-export type PlannedPasses = ReadonlyMap<Relation, WindowPasses>;
+export type PlannedPasses = ReadonlyMap<Relation, Passes>;
 
 export interface PassSizes {
   /** The memory limit of the engine that runs the statement. */
@@ -51,31 +64,111 @@ const NUMBER_BYTES = 8;
 const DIMENSION_BYTES = 24;
 const VARIABLE_BYTES = 128;
 
-export function windowPasses(root: Relation, sizes: PassSizes): PlannedPasses {
-  const planned = new Map<Relation, WindowPasses>();
-  const ctes = ctesUsedOnce(root);
+/** The memory for each number that a percentile without weights keeps. */
+const PERCENTILE_VALUE_BYTES = 32;
+/**
+ * The aggregates that keep all their values, or all distinct ones, with the memory that DuckDB
+ * needs for each besides its own size. It includes the copies that finishing a group makes.
+ */
+const COLLECTING: ReadonlyMap<string, number> = new Map([
+  ['approx_percentile', 128],
+  ['array_agg', 128],
+  ['create_time_series', 256],
+  ['histogram', 512],
+  ['kurtosis', 128],
+  ['listagg', 128],
+  ['map_agg', 512],
+  ['map_union', 512],
+  ['multimap_agg', 512],
+  ['numeric_histogram', 128],
+  ['skewness', 128],
+]);
+/** The memory for each value of any other aggregate with an ORDER BY. */
+const SORTED_VALUE_BYTES = 128;
+/** In a window, each value is in the frames of several rows, and on each level of a segment tree. */
+const COPIES_IN_WINDOW = 8;
+/** The memory for each row of a window that counts distinct values or keeps the n best. */
+const WINDOW_STATE_BYTES = 512;
+/** The relations that return the same rows each time that they are evaluated. */
+const REPEATABLE: ReadonlySet<Relation['kind']> = new Set([
+  'scan',
+  'single-row',
+  'values',
+  'filter',
+  'project',
+  'extend',
+  'join',
+  'unnest',
+  'set',
+]);
+
+export function planPasses(root: Relation, sizes: PassSizes): PlannedPasses {
+  const planned = new Map<Relation, Passes>();
   // Sub-queries are not searched, because they may run once for each row of an outer query.
   const search = (relation: Relation): void => {
-    const pipeline = pipelineOf(relation, ctes);
+    const pipeline = pipelineOf(relation);
     if (pipeline !== undefined && !needsSort(pipeline)) return;
-    const passes = pipeline && passesOf(pipeline, sizes);
+    const passes =
+      relation.kind === 'aggregate'
+        ? passesOfGroups(relation, sizes)
+        : pipeline && passesOfWindows(pipeline, sizes);
     if (passes !== undefined) planned.set(relation, passes);
-    else for (const input of uncorrelatedInputs(relation, ctes)) search(input);
+    else for (const input of uncorrelatedInputs(relation)) search(input);
   };
   search(root);
   return planned;
 }
 
-/** A CTE with a single use counts as the input of that use. */
-function uncorrelatedInputs(
-  relation: Relation,
-  once: ReadonlyMap<CteId, Cte>,
-): readonly Relation[] {
+function uncorrelatedInputs(relation: Relation): readonly Relation[] {
   if (relation.kind === 'join' && relation.lateral) return [relation.left];
-  if (relation.kind === 'cte-scan') return [once.get(relation.cte)?.relation ?? []].flat();
   if (relation.kind !== 'with') return inputsOf(relation);
-  const ctes = relation.ctes.filter(({ cte, correlated }) => !correlated && !once.has(cte));
+  const ctes = relation.ctes.filter(({ correlated }) => !correlated);
   return [...ctes.map((cte) => cte.relation), relation.input];
+}
+
+/** Returns undefined if the values that the aggregates keep fit in half of the engine's memory. */
+function passesOfGroups(grouping: RelationOf<'aggregate'>, sizes: PassSizes): Passes | undefined {
+  const { input, keys, sets, aggregates, groupings } = grouping;
+  const rowBytes = sumOf(aggregates, keptBytesOf);
+  if (rowBytes === 0 || keys.length === 0 || sets.length > 1) return undefined;
+  const rowsMax = Math.ceil(sizes.engineBytesMax / 2 / rowBytes);
+  const rows = sumOf(scansOf(input), ({ scan }) => sizes.rows.get(scan) ?? 0);
+  if (rows <= rowsMax || !isRepeatable(input)) return undefined;
+  const columns = [...keys, ...[...aggregates, ...groupings].map(({ column }) => column)];
+  // The copy is lowered as it is, whereas the original is replaced by the passes.
+  return { relation: { ...grouping }, columns, input, keys: keys.map(({ id }) => id), rowsMax };
+}
+
+/** Estimates the memory that an aggregate keeps for each row, and that DuckDB cannot spill. */
+function keptBytesOf(call: AggregateCall | WindowCall): number {
+  const { overload, arguments: args, orderBy } = call;
+  if (overload.name === 'approx_percentile' && args.length === 2) return PERCENTILE_VALUE_BYTES;
+  const isSorted = !('partitionBy' in call) && orderBy.length > 0;
+  const overhead = COLLECTING.get(overload.name) ?? (isSorted ? SORTED_VALUE_BYTES : 0);
+  return overhead && overhead + sumOf(args, bytesOf);
+}
+
+/** Like keptBytesOf(), for a call in a window. */
+function keptInWindow(call: WindowCall): number {
+  const { overload, column, distinct } = call;
+  const kept = keptBytesOf(call);
+  if (kept > 0) return kept === PERCENTILE_VALUE_BYTES ? kept : kept * COPIES_IN_WINDOW;
+  const keepsBest = overload.kind === 'aggregate' && column.type.kind === 'array';
+  return distinct || keepsBest || overload.name === 'approx_distinct' ? WINDOW_STATE_BYTES : 0;
+}
+
+function isRepeatable(root: Relation): boolean {
+  let isSame = true;
+  walk(root, {
+    relation(each) {
+      // An ASOF join may take any of the rows with the same time.
+      isSame &&= REPEATABLE.has(each.kind) && !(each.kind === 'join' && each.asof);
+    },
+    expression(each) {
+      isSame &&= !isVolatileCall(each) && subqueryOf(each) === undefined;
+    },
+  });
+  return isSame;
 }
 
 /** DuckDB computes windows without an order, and the first rows of partitions, by grouping. */
@@ -86,7 +179,7 @@ function needsSort({ steps }: Pipeline): boolean {
 }
 
 /** Returns undefined if the windows fit in memory, or have no dimension in common. */
-function passesOf({ steps, scan }: Pipeline, sizes: PassSizes): WindowPasses | undefined {
+function passesOfWindows({ steps, scan }: Pipeline, sizes: PassSizes): Passes | undefined {
   const columnOf = columnResolver(steps);
   const calls = callsOf(steps);
   const series = new Set(
@@ -103,7 +196,11 @@ function passesOf({ steps, scan }: Pipeline, sizes: PassSizes): WindowPasses | u
   const sorted = [...scan.columns, ...calls].map(({ column }) => column);
   const rowBytes =
     ROW_BYTES + sumOf(sorted, (each) => (series.has(each.id) ? DIMENSION_BYTES : bytesOf(each)));
-  const rowsMax = Math.ceil((SPILL_FACTOR * sizes.engineBytesMax) / rowBytes);
+  // The rows themselves can be spilled, but what the aggregates keep cannot.
+  const keptRowsMax = sizes.engineBytesMax / 2 / sumOf(calls, keptInWindow);
+  const rowsMax = Math.ceil(
+    Math.min((SPILL_FACTOR * sizes.engineBytesMax) / rowBytes, keptRowsMax),
+  );
   if (keys.length === 0 || (sizes.rows.get(scan.scan) ?? 0) <= rowsMax) return undefined;
 
   let relation: Relation = scan;
@@ -113,7 +210,7 @@ function passesOf({ steps, scan }: Pipeline, sizes: PassSizes): WindowPasses | u
     relation = { ...step, input: relation };
   }
   const columns = [...new Map(columnsOf({ steps, scan }).map((each) => [each.id, each])).values()];
-  return input && { scan: scan.scan, relation, columns, input, keys, rowsMax };
+  return input && { relation, columns, input, keys, rowsMax };
 }
 
 function callsOf(steps: readonly Step[]) {
@@ -143,7 +240,7 @@ function keepsFirstRows(steps: readonly Step[]): boolean {
   });
 }
 
-function bytesOf({ type: { kind } }: Column): number {
+function bytesOf({ type: { kind } }: Pick<Column, 'type'>): number {
   const isVariable = ['varchar', 'varbinary', 'json', 'array', 'row', 'map', 'timeseries'].includes(
     kind,
   );

@@ -17,6 +17,7 @@ import { earlyFilters, readFilters } from './kernel-filter.ts';
 import { KernelInput } from './kernel-input.ts';
 import type { NewColumn } from './new-expressions.ts';
 import { scansOfNewestRanks } from './newest-ranks.ts';
+import { normalized } from './normalize/normalize.ts';
 import type { PlanContext } from './plan-context.ts';
 import { withPointInterpolation } from './point-interpolation.ts';
 import { conjunctsOf, undecided } from './predicate.ts';
@@ -51,8 +52,9 @@ export function* planQueryInSteps(query: Query, context: PlanContext): Steps<Que
   const outputs = query.columns.map((output) => output.column);
   let { lastColumn } = query;
   const newColumn: NewColumn = (type) => ({ id: ++lastColumn, type });
+  const standard = normalized(query.relation, context, newColumn);
   const trimmed = trim(
-    context.fastPaths.allows('pruning') ? withTextKeys(query.relation) : query.relation,
+    context.fastPaths.allows('pruning') ? withTextKeys(standard) : standard,
     outputs.map((column) => column.id),
   );
   const demands = pushDown(trimmed, context);

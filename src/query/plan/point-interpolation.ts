@@ -10,7 +10,14 @@
  */
 import { conjunction } from '../analyse/build.ts';
 import { scalars, sql } from '../analyse/functions/define.ts';
-import { anyWithin, mapInputs, mapOperands, ownColumnsOf } from '../analyse/tree.ts';
+import {
+  anyWithin,
+  isVolatileCall,
+  mapInputs,
+  mapOperands,
+  ownColumnsOf,
+  subqueryOf,
+} from '../analyse/tree.ts';
 import type {
   Column,
   ColumnId,
@@ -95,14 +102,21 @@ class Pieces {
     let input = keepsColumns(relation.input)
       ? this.rewrite(relation.input)
       : this.#rewriteOther(relation.input);
-    const replace = (whole: Expression): Expression => {
-      const call = mapOperands(whole, replace);
-      const joined = isAtOneTime(call) && this.#joined(input, call);
+    const replace = (whole: Expression, isGuarded = false): Expression => {
+      const call = mapOperands(whole, (each) => replace(each, isGuarded || !EAGER.has(whole.kind)));
+      const joined = isAtOneTime(call, isGuarded) && this.#joined(input, call);
       if (!joined) return call;
       input = joined.input;
       return { ...call, arguments: call.arguments.with(0, joined.piece) };
     };
-    const replaced = mapInputs(relation, (each) => each, replace) as typeof relation;
+    const hasFilter =
+      relation.kind === 'aggregate' && relation.aggregates.some(({ filter }) => filter);
+    const isGuarded = hasFilter || relation.kind === 'window';
+    const replaced = mapInputs(
+      relation,
+      (each) => each,
+      (each) => replace(each, isGuarded),
+    ) as typeof relation;
     return { ...replaced, input };
   }
 
@@ -148,6 +162,11 @@ class Pieces {
     if (!outputs?.some(({ id }) => id === series)) {
       if (keepsColumns(relation))
         return { ...relation, input: this.#number(relation.input, series, isJoined) };
+      if (relation.kind === 'project' && !isJoined) {
+        const input = this.#number(relation.input, series);
+        const number = this.#numbered.get(series)?.number;
+        return number ? { ...relation, input, columns: [...relation.columns, number] } : relation;
+      }
       if (relation.kind !== 'join') return relation;
       const right = relation.lateral ? relation.right : this.#number(relation.right, series, true);
       return { ...relation, left: this.#number(relation.left, series, true), right };
@@ -178,15 +197,26 @@ function keepsColumns(relation: Relation): relation is RelationOf<'filter' | 'ex
   return relation.kind === 'filter' || relation.kind === 'extend' || relation.kind === 'window';
 }
 
-function isAtOneTime(call: Expression): call is Call {
+/** The kinds of expressions that evaluate all their operands in every row. */
+const EAGER: ReadonlySet<Expression['kind']> = new Set([
+  'call',
+  'cast',
+  'operation',
+  'is-null',
+  'not',
+]);
+
+/** `isGuarded` says that a CASE or the like may avoid the call in some rows. */
+function isAtOneTime(call: Expression, isGuarded: boolean): call is Call {
   if (call.kind !== 'call' || !LOCAL.has(call.overload.name)) return false;
   const time = call.arguments[1]!;
-  // The time is computed for all rows, also for those in which a CASE avoids the call.
+  // The time is then computed for all rows, so it must not fail in those that avoid the call.
   const mayFail = (each: Expression): boolean =>
     each.kind === 'operation'
       ? each.type.kind !== 'timestamp'
       : each.kind !== 'column' && each.kind !== 'literal';
-  return time.type.kind === 'timestamp' && !anyWithin(time, mayFail);
+  const isFixed = (each: Expression) => isVolatileCall(each) || subqueryOf(each) !== undefined;
+  return time.type.kind === 'timestamp' && !anyWithin(time, isGuarded ? mayFail : isFixed);
 }
 
 /** Returns undefined for joins, and for relations that have no time series. */

@@ -1,22 +1,25 @@
-/** Derives from conditions how far apart two times can be, as in `b BETWEEN a - 5m AND a`. */
+/**
+ * Finds out from the conditions of a join how far apart two times can be. For example,
+ * `b BETWEEN a - 5m AND a` gives the *band* from -5 minutes to 0 for `b - a`. Bands let the range of
+ * one time prune the other table, and make the join itself cheap (band-joins.ts).
+ */
 import { narrowed, type TimeRange } from '../../operators/api.ts';
 import { MIRRORED } from '../analyse/expressions/conditions.ts';
 import type { Constants } from '../analyse/functions/overload.ts';
 import type { ColumnId, Comparison, Expression } from '../analyse/typed.ts';
-import { foldToNanos } from './fold.ts';
-import { isComparison, type SimplePredicate, timesWhere } from './predicate.ts';
+import {
+  comparisonsOf,
+  negated,
+  plus,
+  type TimeSum,
+  timeSumOf,
+} from './normalize/time-arithmetic.ts';
+import { type SimplePredicate, timesWhere } from './predicate.ts';
 
 /** `column - origin` is within the range. */
 export interface TimeBand extends TimeRange {
   readonly column: ColumnId;
   readonly origin: ColumnId;
-}
-
-/** A sum of times, of negated times and of a constant. */
-interface Sum {
-  readonly added: readonly ColumnId[];
-  readonly subtracted: readonly ColumnId[];
-  readonly nanos: bigint;
 }
 
 /** Returns the bands that the conjuncts imply, each from the view of both its columns. */
@@ -25,15 +28,18 @@ export function bandsOf(
   constants: Constants,
 ): readonly TimeBand[] {
   const bands = new Map<string, TimeBand>();
-  const add = (operator: Comparison, { added, subtracted, nanos }: Sum): void => {
+  const add = (operator: Comparison, { added, subtracted, nanos }: TimeSum): void => {
     const range = timesWhere(operator, -nanos);
     if (added.length !== 1 || subtracted.length !== 1 || range === undefined) return;
-    const [column, origin] = [added[0]!, subtracted[0]!];
+    const [column, origin] = [added[0]!, subtracted[0]!].map((each) =>
+      each.kind === 'column' ? each.column : undefined,
+    );
+    if (column === undefined || origin === undefined) return;
     const key = `${column} ${origin}`;
     bands.set(key, { column, origin, ...narrowed(bands.get(key) ?? {}, range) });
   };
   for (const [operator, left, right] of conjuncts.flatMap(comparisonsOf)) {
-    const [a, b] = [sumOf(left, constants), sumOf(right, constants)];
+    const [a, b] = [timeSumOf(left, constants), timeSumOf(right, constants)];
     if (a === undefined || b === undefined) continue;
     add(operator, plus(a, negated(b)));
     add(MIRRORED[operator], plus(b, negated(a)));
@@ -59,39 +65,4 @@ export function bandRanges(
       return isValid ? { kind: 'range', column, ...range } : [];
     }),
   );
-}
-
-function comparisonsOf(condition: Expression): (readonly [Comparison, Expression, Expression])[] {
-  if (condition.kind === 'between') {
-    return [
-      ['>=', condition.value, condition.low],
-      ['<=', condition.value, condition.high],
-    ];
-  }
-  if (condition.kind !== 'operation' || !isComparison(condition.operator)) return [];
-  return [[condition.operator, condition.operands[0]!, condition.operands[1]!]];
-}
-
-function sumOf(expression: Expression, constants: Constants): Sum | undefined {
-  const { kind: type } = expression.type;
-  if (type !== 'timestamp' && type !== 'interval-day-second') return undefined;
-  if (expression.kind === 'column')
-    return type === 'timestamp'
-      ? { added: [expression.column], subtracted: [], nanos: 0n }
-      : undefined;
-  if (expression.kind !== 'operation' || !['+', '-'].includes(expression.operator)) {
-    const nanos = foldToNanos(expression, constants);
-    return nanos === undefined ? undefined : { added: [], subtracted: [], nanos };
-  }
-  const [a, b] = expression.operands.map((operand) => sumOf(operand, constants));
-  return a && b && plus(a, expression.operator === '+' ? b : negated(b));
-}
-
-function negated({ added, subtracted, nanos }: Sum): Sum {
-  return { added: subtracted, subtracted: added, nanos: -nanos };
-}
-
-function plus(a: Sum, b: Sum): Sum {
-  const subtracted = [...a.subtracted, ...b.subtracted];
-  return { added: [...a.added, ...b.added], subtracted, nanos: a.nanos + b.nanos };
 }

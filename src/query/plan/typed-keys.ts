@@ -5,12 +5,27 @@
 
 import { literal } from '../analyse/build.ts';
 import { mapInputs, mapOperands } from '../analyse/tree.ts';
-import type { ColumnId, Expression, Relation, RelationOf } from '../analyse/typed.ts';
+import type {
+  ColumnId,
+  ComputedColumn,
+  Expression,
+  Relation,
+  RelationOf,
+} from '../analyse/typed.ts';
 import { VARCHAR } from '../analyse/types.ts';
 import type { SimplePredicate } from './predicate.ts';
 
 /** A range of integer keys up to this length is looked up key by key. */
 const RANGE_KEYS_MAX = 1000n;
+
+/**
+ * If the expression casts a dimension to the type of its key, returns that dimension. Rows are
+ * equal in the one exactly if they are in the other. Any other expression is returned as it is.
+ */
+export function keyTextOf(expression: Expression): Expression {
+  const isKey = expression.kind === 'cast' && expression.isKey && expression.type.kind !== 'double';
+  return isKey ? expression.value : expression;
+}
 
 /** Returns the dimension from which the relation computes the integer key, if it does. */
 function textOf(relation: Relation, key: ColumnId) {
@@ -48,7 +63,8 @@ export function keyTexts(
   relation: RelationOf<'project' | 'extend'>,
   predicates: () => readonly SimplePredicate[],
 ): readonly SimplePredicate[] {
-  if (relation.kind !== 'extend' || relation.input.kind !== 'scan') return [];
+  const isCast = ({ expression }: ComputedColumn) => keyTextOf(expression) !== expression;
+  if (relation.kind !== 'extend' || !relation.additions.some(isCast)) return [];
   return predicates().flatMap((predicate): SimplePredicate | [] => {
     const column = textOf(relation, predicate.column)?.column;
     if (column === undefined) return [];

@@ -1,12 +1,13 @@
 /**
- * Runs operators in the calling thread. Their splits are in local memory or on local disk.
+ * Runs operators in the calling thread, according to the contract in operators/operators.ts. Their
+ * splits are in local memory or on local disk.
  *
- *   openOperator()   for this thread: its rows or groups as a table
- *   runFragment()    for the exchange above it: encoded blocks, and what is left of tiles
- *
- * Both resolve with undefined if the operator gives up, and throw RunFailure.
+ * One function runs each kind of operator: runScan(), runAggregate() and runBySeries(). It returns
+ * a table if a root reads the operator, and a FragmentResult if the operator is below an exchange.
+ * It resolves with undefined if the operator gives up, and throws RunFailure.
  */
 
+import { assert } from '../../base/assert.ts';
 import type { ScanSource } from '../../engine/api.ts';
 import { imageOf, TileReader, trimmedSnapshot } from '../../memory/api.ts';
 import {
@@ -19,8 +20,8 @@ import {
 } from '../../operators/api.ts';
 import { RowSelection } from '../kernel/rows/row-selection.ts';
 import type { ReadContext, ReadingThread } from '../read/read-context.ts';
-import { finalGroups, partialStates } from './aggregate/aggregate.ts';
-import { openBySeries, statesBySeries } from './by-series/by-series.ts';
+import { runAggregate } from './aggregate/aggregate.ts';
+import { runBySeries } from './by-series/by-series.ts';
 import {
   contextOf,
   meterCursors,
@@ -46,29 +47,48 @@ export interface OpenOperator extends ScanSource {
   close?(): Promise<void>;
 }
 
-export function openOperator(
+/** What an operator returns. Undefined means that it has given up. */
+export type OperatorOutput = OpenOperator | FragmentResult | undefined;
+
+function runOperator(
   operator: Fragment,
   thread: ReadingThread,
   context: RunContext,
-): Promise<OpenOperator | undefined> {
-  const meter = readingOf(operator, context);
-  const open = (): Promise<OpenOperator | undefined> => {
-    if (operator.kind === 'aggregate') return finalGroups(operator, thread, context);
-    if (operator.kind === 'by-series') return openBySeries(operator, thread, context);
-    return openScan(operator, thread, contextOf(operator, context));
-  };
-  if (meter === undefined) return open();
-  return timed(meter, open).then((opened) => {
-    if (opened) meterCursors(opened, meter, operator.kind === 'scan' ? 0 : VALUE_BYTES);
-    return opened;
+): Promise<OperatorOutput> {
+  return timed(readingOf(operator, context), () => {
+    if (operator.kind === 'aggregate') return runAggregate(operator, thread, context);
+    if (operator.kind === 'by-series') return runBySeries(operator, thread, context);
+    return runScan(operator, thread, contextOf(operator, context));
   });
 }
 
-async function openScan(scan: Scan, thread: ReadingThread, reading: ReadContext) {
+async function runScan(
+  scan: Scan,
+  thread: ReadingThread,
+  reading: ReadContext,
+): Promise<OperatorOutput> {
+  if (scan.foundBytesMax !== undefined) return await searchRows(scan, thread, reading);
   if (scan.streamedRows !== undefined) return new StreamedScanSource(scan, thread, reading);
   return new TileScanSource(scan, await openNeededRows(scan, thread, reading));
 }
 
+/** Runs an input of a root, and returns its rows or groups as a table. */
+export async function openOperator(
+  operator: Fragment,
+  thread: ReadingThread,
+  context: RunContext,
+): Promise<OpenOperator | undefined> {
+  const table = await runOperator(operator, thread, context);
+  if (table === undefined) return undefined;
+  assert('open' in table, 'the input of a root returns a table');
+  meterCursors(table, readingOf(operator, context), operator.kind === 'scan' ? 0 : VALUE_BYTES);
+  return table;
+}
+
+/**
+ * Runs an operator below an exchange. If its tiles are marked as `sent`, another process needs
+ * their rows, and it returns copies of them instead.
+ */
 export async function runFragment(
   fragment: Fragment,
   thread: ReadingThread,
@@ -84,18 +104,17 @@ export async function runFragment(
       const image = imageOf(new TileReader(thread.slabs, tile), new Set(split.sent));
       return { ...tileOf(tile), image };
     });
-    return { groups: [], tiles: images };
+    return { blocks: [], tiles: images };
   }
-  const meter = readingOf(fragment, context);
-  const result = await timed(meter, async () => {
-    if (fragment.kind === 'scan')
-      return await searchRows(fragment, thread, contextOf(fragment, context));
-    const groups = await (fragment.kind === 'aggregate'
-      ? partialStates(fragment, thread, context)
-      : statesBySeries(fragment, thread, context));
-    return groups && { groups, tiles: tiles.map(({ tile }) => tileOf(tile)) };
-  });
-  return result && meter ? { ...result, readings: context.readings } : result;
+  const result = await runOperator(fragment, thread, context);
+  if (result === undefined) return undefined;
+  assert('blocks' in result, 'a fragment returns blocks');
+  const read = fragment.kind === 'scan' ? result.tiles : tiles.map(({ tile }) => tileOf(tile));
+  return {
+    ...result,
+    tiles: read,
+    ...(fragment.meter !== undefined && { readings: context.readings }),
+  };
 }
 
 export function tileOf({ generation, statistics }: Omit<FragmentTile, 'image'>): FragmentTile {

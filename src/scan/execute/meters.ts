@@ -40,6 +40,18 @@ export function timed<T>(reading: Reading | undefined, work: () => Promise<T>): 
   });
 }
 
+/** Adds a block that an operator passes on to its reading, and returns the block. */
+export function counted<Block extends ArrayBufferView>(
+  reading: Reading | undefined,
+  rows: number,
+  block: Block,
+): Block {
+  if (reading === undefined) return block;
+  reading.rows += rows;
+  reading.bytes += block.byteLength;
+  return block;
+}
+
 /** Makes the cursors of a table add their rows and times to the reading. */
 export function meterCursors(
   source: ScanSource,

@@ -46,7 +46,7 @@ async function newestRows(
   const open: OpenTile[] = [];
   let rows = 0;
   for (const split of splits) {
-    if (split.kind === 'object' && !split.isWhole && split.tile !== undefined) {
+    if (split.kind === 'object' && !split.usesSummary && split.tile !== undefined) {
       open.push(openTile(thread, { tile: split.tile, place: split.place }, open.length));
     } else if (split.kind === 'tile') open.push(openTile(thread, split, open.length));
     else if (split.kind === 'overlap' && split.objects.length === 0) {

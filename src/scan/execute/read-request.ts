@@ -24,7 +24,7 @@ export async function serveRead(
 ): Promise<ReadResult | undefined> {
   switch (request.kind) {
     case 'pack':
-      return { groups: [], tiles: [], column: await packColumn(request, thread, context) };
+      return { blocks: [], tiles: [], column: await packColumn(request, thread, context) };
     case 'decode': {
       const memory = { slabs: thread.slabs, lent: request.lent };
       const { signal, fetch } = context;
@@ -41,5 +41,5 @@ export async function serveRead(
 }
 
 function resultOf(image: TileImage): ReadResult {
-  return { groups: [], tiles: [{ ...tileOf(image), image }] };
+  return { blocks: [], tiles: [{ ...tileOf(image), image }] };
 }

@@ -1,39 +1,84 @@
-/** Encodes the rows of a subplan like those that a search has found, so that a scan can read them. */
+/**
+ * Carries finished rows through an exchange. A fragment encodes them in blocks, column by column,
+ * and the operator above the exchange reads the blocks as a table. The rows are those that a search
+ * has found, the result of a subplan, or the finished groups of an aggregate.
+ */
+import { deserialize, serialize } from 'node:v8';
 import { assert } from '../../base/assert.ts';
+import { sumOf } from '../../base/numbers/arithmetic.ts';
 import { viewOf } from '../../base/rows/vector-view.ts';
-import type { ResultStream, VectorView } from '../../engine/api.ts';
+import type { ResultStream, ScanCursor, VectorView } from '../../engine/api.ts';
+import { movable } from '../../host/threads/thread-messages.ts';
 import type { FragmentResult, Subplan } from '../../operators/api.ts';
-import { encodeGroups } from '../kernel/groups/encoded-groups.ts';
 import type { PartialColumn } from '../kernel/groups/key-values.ts';
+import { fillFrom } from '../read/gather-rows.ts';
 import { type RunContext, readingOf } from './meters.ts';
 
-/** Some rows of a chunk. */
+// @format fragment-rows
+export interface RowBlock {
+  readonly rows: number;
+  readonly columns: readonly PartialColumn[];
+}
+
+/** Uses V8's serialization. Only processes with the same FRAGMENT_FORMAT exchange blocks. */
+export function encodeRows(block: RowBlock): Uint8Array {
+  return movable(serialize(block));
+}
+
+/** Reads encoded blocks of rows, one after the other. */
+export class ReceivedRows {
+  readonly rows: number;
+  readonly #blocks: readonly RowBlock[];
+
+  constructor(blocks: readonly Uint8Array[]) {
+    this.#blocks = blocks.map((bytes) => deserialize(bytes) as RowBlock).filter(({ rows }) => rows);
+    this.rows = sumOf(this.#blocks, ({ rows }) => rows);
+  }
+
+  /** `projected` has the numbers of the columns that the cursor fills. */
+  open(projected: readonly number[]): ScanCursor {
+    let [at, from] = [0, 0];
+    return {
+      next: (out, rowsMax) => {
+        const block = this.#blocks[at];
+        if (block === undefined) return 0;
+        const rows = Math.min(rowsMax, block.rows - from);
+        for (const [k, column] of projected.entries())
+          fillFrom(out[k]!, block.columns[column]!, from, from + rows);
+        [at, from] = from + rows < block.rows ? [at, from + rows] : [at + 1, 0];
+        return rows;
+      },
+    };
+  }
+}
+
+/** Consecutive rows of a chunk that belong to the same partition. */
 interface Run {
   readonly from: number;
   readonly until: number;
   readonly partition: number;
 }
 
-/** Resolves with undefined if they exceed the subplan's limit. */
+/** Encodes the result of a subplan's SQL. Resolves with undefined if it exceeds its limit. */
 export async function resultBlocks(
   subplan: Subplan,
   stream: ResultStream,
   context: RunContext,
-): Promise<Pick<FragmentResult, 'groups' | 'partitions'> | undefined> {
-  const [groups, partitions]: [Uint8Array[], number[]] = [[], []];
+): Promise<Pick<FragmentResult, 'blocks' | 'partitions'> | undefined> {
+  const [blocks, partitions]: [Uint8Array[], number[]] = [[], []];
   const size = readingOf(subplan, context) ?? { rows: 0, bytes: 0 };
   for (let chunk = await stream.next(); chunk !== null; chunk = await stream.next()) {
     const views = stream.columns.map((_, at) => chunk.column(at));
     for (const run of runsOf(chunk.rows, subplan.isPartitioned ? views.pop() : undefined)) {
-      const [rows, keys] = [run.until - run.from, views.map((view) => columnOf(view, run))];
-      groups.push(encodeGroups({ groups: rows, keys, states: [], edges: new Map(), values: [] }));
+      const rows = run.until - run.from;
+      blocks.push(encodeRows({ rows, columns: views.map((view) => copiedColumn(view, run)) }));
       partitions.push(run.partition);
       size.rows += rows;
-      size.bytes += groups.at(-1)!.length;
+      size.bytes += blocks.at(-1)!.length;
     }
-    if (size.bytes > subplan.groupsBytesMax) return undefined;
+    if (size.bytes > subplan.sentBytesMax) return undefined;
   }
-  return { groups, partitions: subplan.isPartitioned ? partitions : undefined };
+  return { blocks, partitions: subplan.isPartitioned ? partitions : undefined };
 }
 
 function* runsOf(rows: number, partitions: VectorView | undefined): Generator<Run> {
@@ -46,9 +91,12 @@ function* runsOf(rows: number, partitions: VectorView | undefined): Generator<Ru
   }
 }
 
-/** Integers of 32 bits become bigints. */
-function columnOf(view: VectorView, { from, until }: Run): PartialColumn {
-  assert(view.kind !== 'list' && view.kind !== 'struct', 'a subplan returns scalars');
+/** Copies some rows of a vector into a column of a block. Integers of 32 bits become bigints. */
+export function copiedColumn(
+  view: VectorView,
+  { from, until }: Omit<Run, 'partition'>,
+): PartialColumn {
+  assert(view.kind !== 'list' && view.kind !== 'struct', 'a block has only scalars');
   const rows = until - from;
   if (view.kind === 'varchar') {
     const texts: string[] = [];

@@ -22,7 +22,7 @@ import { TileCursor } from '../../memory/api.ts';
 import { blocksOf, type OutputColumn, passesAll, rowsOf, type Scan } from '../../operators/api.ts';
 import type { OpenTile } from '../kernel/rows/open-tile.ts';
 import { RowSelection } from '../kernel/rows/row-selection.ts';
-import { FoundSource } from './search/found-rows.ts';
+import { ReceivedRows } from './row-blocks.ts';
 
 export class TileScanSource implements ScanSource {
   readonly columns: ScanSource['columns'];
@@ -32,14 +32,14 @@ export class TileScanSource implements ScanSource {
   readonly rowsOpened: number;
   readonly #scan: Scan;
   readonly #tiles: readonly OpenTile[];
-  readonly #found: FoundSource | undefined;
+  readonly #found: ReceivedRows | undefined;
 
   /** `tiles` are the scan's splits, as opened by openRows(). */
   constructor(scan: Scan, tiles: readonly OpenTile[]) {
     const found = blocksOf(scan);
     this.#scan = scan;
     this.#tiles = tiles;
-    this.#found = found.length > 0 ? new FoundSource(found) : undefined;
+    this.#found = found.length > 0 ? new ReceivedRows(found) : undefined;
     this.rowsOpened = rowsOf(tiles.map(({ reader }) => reader.descriptor.statistics));
     this.rowsEstimated = (this.#found?.rows ?? 0) + this.rowsOpened;
     this.columns = scan.columns.map(({ name, source }) => ({

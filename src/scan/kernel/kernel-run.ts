@@ -50,7 +50,7 @@ export class KernelRun implements GroupBlocks {
   meter: Reading | undefined;
   /** The current block is the last one. */
   isOver = false;
-  isWhole = false;
+  isOnlyBlock = false;
   /** The current block is complete. */
   #isReady = false;
   readonly #kernel: ScanKernel;
@@ -130,7 +130,7 @@ export class KernelRun implements GroupBlocks {
     }
     this.#isReady = true;
     this.isOver = this.#group === groups.count;
-    this.isWhole = this.isOver && !this.#hasMoved;
+    this.isOnlyBlock = this.isOver && !this.#hasMoved;
     return true;
   }
 

@@ -7,16 +7,16 @@ import { assert } from '../../base/assert.ts';
 import { noOtherFields } from '../../base/fast-paths.ts';
 import { sumOf } from '../../base/numbers/arithmetic.ts';
 import {
+  type HashedRows,
   type Reading,
   readsBySeries,
   refersToRows,
   type ScanKernel,
-  type Share,
   textKeyOf,
-  WHOLE_SHARE,
 } from '../../operators/api.ts';
 import { CodeSlots } from './groups/code-slots.ts';
 import { type GroupBlocks, type PartialGroups, partialGroups } from './groups/partial-groups.ts';
+import { RowShare } from './groups/row-share.ts';
 import { SlotList } from './groups/slot-list.ts';
 import { ValueGroups } from './groups/value-groups.ts';
 import { BLOCK_SLOTS } from './kernel-run.ts';
@@ -32,7 +32,7 @@ const COLUMN_BYTES = 48;
 export class VectorRun implements GroupBlocks {
   readonly slots: SlotList;
   readonly columns: readonly ResultColumn[];
-  readonly isWhole = true;
+  readonly isOnlyBlock = true;
   readonly ordinals: ScanOrdinals;
   rowsRead = 0;
   /** Present for EXPLAIN ANALYZE. It counts the rows that are added. */
@@ -43,8 +43,7 @@ export class VectorRun implements GroupBlocks {
   readonly #states: States;
   #reserved = 0;
   #codes: CodeSlots | undefined;
-  /** Whether #codes has the slots of the rows, and does not only select them. */
-  #hasSlots = false;
+  #share: RowShare | undefined;
 
   /** The caller applies the filters. Memory for the expected groups is touched only when used. */
   constructor(kernel: ScanKernel, ordinals: ScanOrdinals, groupsExpected = 0) {
@@ -89,35 +88,32 @@ export class VectorRun implements GroupBlocks {
   }
 
   /**
-   * Prepares for many groups, whose sources come one after another. It keeps only a share of them.
+   * Prepares for many groups. The rows of each source must then come one after another. With
+   * `hashed`, it ignores the rows that other threads take.
    */
-  expectMany(share: Share = WHOLE_SHARE): void {
+  expectMany(hashed?: HashedRows): void {
+    this.#share = hashed && new RowShare(hashed, this.ordinals);
     const key = textKeyOf(this.#kernel);
-    this.#hasSlots = key !== undefined && this.#kernel.keys.length === 1 && this.#states.takeRows;
-    if (key === undefined || !(this.#hasSlots || share.of > 1)) return;
-    const slotOf = (ordinal: number) => (this.#hasSlots ? this.#values!.slotOfText(ordinal) : 0);
-    this.#codes = new CodeSlots(
-      key.column,
-      this.ordinals.of(key.column, key.functions),
-      share,
-      slotOf,
-    );
+    if (key === undefined || this.#kernel.keys.length > 1 || !this.#states.takeRows) return;
+    const ordinals = this.ordinals.of(key.column, key.functions);
+    this.#codes = new CodeSlots(key.column, ordinals, (at) => this.#values!.slotOfText(at));
   }
 
   add(rows: VectorRows): void {
-    if (this.#codes?.narrow(rows) === false) return;
+    if (this.#share?.narrow(rows) === false) return;
     const values = this.#values;
     this.#sources[rows.source.index] = rows.source;
     if (this.meter !== undefined) this.meter.rows += rows.until - rows.from;
     RUNS.count = 0;
     if (values === undefined) RUNS.push(0, rows.from, rows.until);
-    else if (!this.#hasSlots) {
+    else if (this.#codes) this.#codes.lookUp(rows);
+    else {
       values.bind(rows);
       values.group(rows.from, rows.until, RUNS);
       values.arrange(rows);
     }
     this.#reserve();
-    this.#states.add(rows, RUNS, this.#hasSlots ? this.#codes!.slots : values?.rowSlots);
+    this.#states.add(rows, RUNS, this.#codes?.slots ?? values?.rowSlots);
   }
 
   /** Returns the groups of a kernel whose only key is a string. */

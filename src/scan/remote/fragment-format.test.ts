@@ -42,6 +42,8 @@ const AGGREGATES: Readonly<Record<KernelAggregate['kind'], KernelAggregate>> = {
   stddev_pop: { kind: 'stddev_pop', column: DOUBLE },
   var_samp: { kind: 'var_samp', column: DOUBLE },
   var_pop: { kind: 'var_pop', column: DOUBLE },
+  skewness: { kind: 'skewness', column: DOUBLE },
+  kurtosis: { kind: 'kurtosis', column: BIGINT },
   corr: { kind: 'corr', column: DOUBLE, x: BIGINT },
   covar_samp: { kind: 'covar_samp', column: DOUBLE, x: BIGINT },
   covar_pop: { kind: 'covar_pop', column: DOUBLE, x: BIGINT },
@@ -73,11 +75,11 @@ async function groupsOf(aggregate: KernelAggregate): Promise<unknown> {
   };
   const sources = [{ kind: 'tile' as const, tile, place: 0 }];
   const rows = await runFragment(
-    aggregateOf(kernel, { scanId: 0, names: [] }, sources),
+    aggregateOf(kernel, { scanId: 0, names: [], mode: { kind: 'partial' } }, sources),
     { engine: undefined, slabs: memory.slabs, dictionaries: new TileDictionaries() },
     { turn: async () => {}, signal: new AbortController().signal, readings: [] },
   );
-  return assertDefined(rows, 'groups').groups.map(decodeGroups);
+  return assertDefined(rows, 'groups').blocks.map(decodeGroups);
 }
 
 /** Writes typed arrays and maps with their names. */

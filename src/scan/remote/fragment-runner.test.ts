@@ -22,7 +22,7 @@ const partNamed = (scanId: number): Fragment => ({
   filter: NO_FILTER,
   columns: [],
 });
-const rowsOf = (name: number): FragmentResult => ({ groups: [Uint8Array.of(name)], tiles: [] });
+const rowsOf = (name: number): FragmentResult => ({ blocks: [Uint8Array.of(name)], tiles: [] });
 
 interface Read {
   readonly name: number;

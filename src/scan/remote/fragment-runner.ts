@@ -215,7 +215,7 @@ export class FragmentRunner {
     if (generationsOf(fragment).length === 0) return await this.#inThread(fragment, reading);
     const rows = joined(await Promise.all(hot.map((each) => this.#readHot(each, reading))));
     const slabs = rows?.tiles.flatMap(({ image }) => image?.slabs ?? []) ?? [];
-    const sent = [...(rows?.groups ?? []), ...slabs];
+    const sent = [...(rows?.blocks ?? []), ...slabs];
     const bytes = sumOf(sent, ({ byteLength }) => byteLength);
     this.#options.metrics.hotBytes.inc(bytes);
     return rows;
@@ -298,7 +298,7 @@ function joined(all: readonly (FragmentResult | undefined)[]): FragmentResult | 
   const whole = all.filter((rows) => rows !== undefined);
   if (whole.length < all.length) return undefined;
   return {
-    groups: whole.flatMap(({ groups }) => groups),
+    blocks: whole.flatMap(({ blocks }) => blocks),
     tiles: whole.flatMap(({ tiles }) => tiles),
     readers: whole.flatMap(({ readers = [] }) => readers),
   };

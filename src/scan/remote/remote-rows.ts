@@ -91,7 +91,8 @@ export class RemoteRows {
       }
     }
     return [...byShard.values()].map((splits): Fragment => {
-      if (kernel !== undefined) return aggregateOf(kernel, { scanId, names: [] }, splits);
+      if (kernel !== undefined)
+        return aggregateOf(kernel, { scanId, names: [], mode: { kind: 'partial' } }, splits);
       return { kind: 'scan', scanId, splits, filter: NO_FILTER, columns: [] };
     });
   }
@@ -110,9 +111,9 @@ export class RemoteRows {
     });
   }
 
-  async add(fragment: Fragment, { groups, tiles }: FragmentResult): Promise<void> {
+  async add(fragment: Fragment, { blocks, tiles }: FragmentResult): Promise<void> {
     const { scanId, splits: sources } = scanOf(fragment);
-    this.#groups.set(scanId, [...(this.groupsOf(scanId) ?? []), ...groups]);
+    this.#groups.set(scanId, [...(this.groupsOf(scanId) ?? []), ...blocks]);
     const byGeneration = new Map(tiles.map((tile) => [tile.generation, tile]));
     for (const source of sources) {
       if (source.kind !== 'generation') continue;

@@ -16,8 +16,9 @@ import { type RemoteReaders, sendFragments } from './send-fragments.ts';
 const rows = { fromTime: 0n as Nanos, untilTime: 1n as Nanos };
 const kernel = { keys: [], aggregates: [], time: {}, seriesFilters: [], rowFilters: [] };
 const partOf = (source: Split): Fragment => ({
-  ...aggregateOf(kernel, { scanId: 1, names: [] }, [source]),
-  groupsBytesMax: 10,
+  ...aggregateOf(kernel, { scanId: 1, names: [], mode: { kind: 'partial', sentBytesMax: 10 } }, [
+    source,
+  ]),
 });
 const OBJECTS = ['k1', 'k2', 'k3', 'k4'].map((key) =>
   partOf({
@@ -49,7 +50,7 @@ const HOT = [0, 1, 2].map((shard) =>
 
 const answerTo = ({ fragments }: FragmentsRequest, bytes = 1): FragmentsResponse => ({
   kind: 'read',
-  results: fragments.map(() => ({ groups: [new Uint8Array(bytes)], tiles: [] })),
+  results: fragments.map(() => ({ blocks: [new Uint8Array(bytes)], tiles: [] })),
 });
 
 interface Cluster {

@@ -24,6 +24,7 @@ import {
   RunFailure,
   type Subtree,
   scanOf,
+  sentBytesMaxOf,
 } from '../../operators/api.ts';
 import type { RemoteFragmentMetrics } from '../metrics.ts';
 import { type Assignment, FragmentSchedule, HERE } from './fragment-schedule.ts';
@@ -220,12 +221,10 @@ class FragmentSender {
         for (const [at, fragment] of fragments.entries()) {
           const rows = assertDefined(response.results[at], 'the rows of a fragment');
           this.rows.set(fragment, { ...rows, readers: [reader] });
-          const bytes = sumOf(rows.groups, ({ length }) => length);
+          const bytes = sumOf(rows.blocks, ({ length }) => length);
           this.#options.metrics.bytes.inc(bytes);
           this.#groupsBytes += bytes;
-          const { groupsBytesMax = Number.POSITIVE_INFINITY } =
-            'groupsBytesMax' in fragment ? fragment : {};
-          if (this.#groupsBytes > groupsBytesMax) this.#end('too-many');
+          if (this.#groupsBytes > sentBytesMaxOf(fragment)) this.#end('too-many');
         }
         return;
       case 'refused':

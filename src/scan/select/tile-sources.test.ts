@@ -68,12 +68,16 @@ function sourcesOf(
 
 const generationOf = ({ descriptor }: TileSnapshot): number => descriptor.generation;
 
-function named({ hot, objects, overlaps }: Pick<TileSources, 'hot' | 'objects' | 'overlaps'>) {
+function named({
+  inMemory,
+  objects,
+  overlaps,
+}: Pick<TileSources, 'inMemory' | 'objects' | 'overlaps'>) {
   return {
-    hot: hot.map(generationOf),
+    hot: inMemory.map(generationOf),
     objects: objects.map(({ key }) => key),
     overlaps: overlaps.map((contest) => ({
-      hot: contest.hot.map(generationOf),
+      hot: contest.inMemory.map(generationOf),
       objects: contest.objects.map(({ key }) => key),
     })),
   };

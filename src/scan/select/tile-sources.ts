@@ -52,13 +52,13 @@ export interface MemorySource extends TileSnapshot {
 export interface Overlap extends Pick<OverlapSplit, 'scanned'> {
   readonly objects: readonly TileObject[];
   /** Cached objects, then generations, oldest first. */
-  readonly hot: readonly MemorySource[];
+  readonly inMemory: readonly MemorySource[];
 }
 
 export interface TileSources {
   /** The hash ranges of the requested partition key values; undefined if unrestricted. */
   readonly space: readonly SpaceRange[] | undefined;
-  readonly hot: readonly MemorySource[];
+  readonly inMemory: readonly MemorySource[];
   /** Objects that are not cached. */
   readonly objects: readonly TileObject[];
   readonly overlaps: readonly Overlap[];
@@ -105,15 +105,15 @@ export function tileSources(
 ): TileSources {
   const cached = deps.lastRows?.cached;
   const { tiles, space } = prunedTiles(deps.tiles, deps.table, request, cached?.tiles);
-  const plain: SourceLists = { hot: [], objects: [] };
+  const plain: SourceLists = { inMemory: [], objects: [] };
   const overlaps: Overlap[] = [];
   const taken = <S extends TileSnapshot>(snapshot: S): S => {
     onSnapshot(snapshot);
     return snapshot;
   };
-  const [lastValues] = cached ? inMemory(taken(cached.tile.snapshot(request))) : [];
+  const [lastValues] = cached ? sourcesIn(taken(cached.tile.snapshot(request))) : [];
   /** The sources that are deduplicated together with the last values. */
-  const joint: SourceLists = { hot: [], objects: [] };
+  const joint: SourceLists = { inMemory: [], objects: [] };
   const visible = deps.visible ? tiles.map(deps.visible) : tiles;
   const isSuperseded = deps.lastRowsSuffice
     ? supersededBy(
@@ -128,16 +128,16 @@ export function tileSources(
       if (!canHold(object, request)) continue;
       if (deps.lookedUp?.has(object)) {
         const found = deps.lookedUp.get(object)?.snapshot(request);
-        const [source] = found ? inMemory(taken({ ...found, isLookedUp: true as const })) : [];
+        const [source] = found ? sourcesIn(taken({ ...found, isLookedUp: true as const })) : [];
         if (source !== undefined) sources.push({ ...source, object });
         continue;
       }
       const rows = object.visibility ? undefined : deps.cachedObjectOf?.(object)?.snapshot(request);
       if (rows === undefined) sources.push({ object, span: spanOf(object) });
-      else sources.push(...inMemory(taken({ ...rows, object })));
+      else sources.push(...sourcesIn(taken({ ...rows, object })));
     }
     for (const generation of generationsOf(tile)) {
-      sources.push(...inMemory(taken(deps.hotRows(generation, request))));
+      sources.push(...sourcesIn(taken(deps.hotRows(generation, request))));
     }
     if (lastValues && sources.some((one) => overlapsLastValues(one, lastValues, tile, deps))) {
       for (const source of sources) addSource(joint, source);
@@ -145,7 +145,7 @@ export function tileSources(
     }
     const [only] = sources;
     if (sources.length === 1 && only?.snapshot !== undefined) {
-      plain.hot.push(only.snapshot);
+      plain.inMemory.push(only.snapshot);
       continue;
     }
     const cut = (generation: GenerationId, span: TimeSpan): MemorySource => {
@@ -155,10 +155,10 @@ export function tileSources(
     partitionByOverlap(sources, { plain, overlaps, mayOverlap: deps.mayOverlap, cut });
   }
   if (lastValues?.snapshot !== undefined) {
-    if (joint.hot.length > 0) overlaps.push(joint);
-    (joint.hot.length > 0 ? joint : plain).hot.unshift(lastValues.snapshot);
+    if (joint.inMemory.length > 0) overlaps.push(joint);
+    (joint.inMemory.length > 0 ? joint : plain).inMemory.unshift(lastValues.snapshot);
   }
-  return { space, hot: plain.hot, objects: plain.objects, overlaps };
+  return { space, inMemory: plain.inMemory, objects: plain.objects, overlaps };
 }
 
 /** Whether the source is a generation that may have another version of a cached last value. */
@@ -234,7 +234,7 @@ interface Source {
 }
 
 /** Returns the source of a snapshot, or an empty list if it has no rows. */
-function inMemory(snapshot: MemorySource): readonly Source[] {
+function sourcesIn(snapshot: MemorySource): readonly Source[] {
   const { object } = snapshot;
   const { minTime, maxTime } = snapshot.statistics;
   if (minTime === undefined || maxTime === undefined) return [];
@@ -246,12 +246,12 @@ function spanOf({ minTime, maxTime }: TileObject): TimeSpan {
 }
 
 interface SourceLists {
-  readonly hot: MemorySource[];
+  readonly inMemory: MemorySource[];
   readonly objects: TileObject[];
 }
 
-function addSource({ hot, objects }: SourceLists, { snapshot, object }: Source): void {
-  if (snapshot !== undefined) hot.push(snapshot);
+function addSource({ inMemory, objects }: SourceLists, { snapshot, object }: Source): void {
+  if (snapshot !== undefined) inMemory.push(snapshot);
   else if (object !== undefined) objects.push(object);
 }
 
@@ -291,24 +291,24 @@ function partitionByOverlap(
       addOverlap(other, generation);
     }
   }
-  const overlapping: SourceLists = { hot: [], objects: [] };
+  const overlapping: SourceLists = { inMemory: [], objects: [] };
   for (const source of sources) {
     const { snapshot, object, span } = source;
     const overlapSpan = overlapSpans.get(source);
-    const { hot, objects } = overlapSpan === undefined ? plain : overlapping;
+    const { inMemory, objects } = overlapSpan === undefined ? plain : overlapping;
     if (snapshot === undefined) {
       if (object !== undefined) objects.push(object);
     } else if (overlapSpan === undefined || object !== undefined || isWithin(span, overlapSpan)) {
-      hot.push(snapshot);
+      inMemory.push(snapshot);
     } else {
       const { generation } = snapshot.descriptor;
       if (span.from < overlapSpan.from) {
-        plain.hot.push(cut(generation, { from: span.from, to: overlapSpan.from - 1n }));
+        plain.inMemory.push(cut(generation, { from: span.from, to: overlapSpan.from - 1n }));
       }
       if (overlapSpan.to < span.to) {
-        plain.hot.push(cut(generation, { from: overlapSpan.to + 1n, to: span.to }));
+        plain.inMemory.push(cut(generation, { from: overlapSpan.to + 1n, to: span.to }));
       }
-      hot.push(
+      inMemory.push(
         cut(generation, {
           from: larger(span.from, overlapSpan.from),
           to: smaller(span.to, overlapSpan.to),
@@ -316,7 +316,7 @@ function partitionByOverlap(
       );
     }
   }
-  if (overlapping.hot.length > 0) overlaps.push(overlapping);
+  if (overlapping.inMemory.length > 0) overlaps.push(overlapping);
 }
 
 function isWithin(inner: TimeSpan, outer: TimeSpan): boolean {

@@ -122,10 +122,11 @@ const sentRows = (snapshots: readonly TileSnapshot[]): Fragment => {
   const splits = tilesOf(snapshots).map((split) => ({ ...split, sent: [0] }));
   return { kind: 'scan', scanId: 1, splits, filter: NO_FILTER, columns: [] };
 };
-const grouped = (snapshots: readonly TileSnapshot[]) => {
+const grouped = (snapshots: readonly TileSnapshot[], sentBytesMax?: number) => {
   const keys = [{ kind: 'series', column: { kind: 'dimension', dimensionId: 0 } }] as const;
   const kernel = { ...NO_FILTER, keys, aggregates: [{ kind: 'count-rows' }] } as const;
-  return aggregateOf(kernel, { scanId: 1, names: [] }, tilesOf(snapshots));
+  const mode = { kind: 'partial', sentBytesMax } as const;
+  return aggregateOf(kernel, { scanId: 1, names: [], mode }, tilesOf(snapshots));
 };
 
 const TIME = { kind: 'time' } as const;
@@ -194,8 +195,8 @@ test('a query worker exchanges every kind of message', async () => {
     const [rows] = await pagesOf(sentRows(snapshots));
     expect(rows?.read?.tiles[0]?.image?.slabs[0]?.length).toBeGreaterThan(100);
     const [groups] = await pagesOf(grouped(snapshots));
-    expect(groups?.read?.groups[0]?.length).toBeGreaterThan(10);
-    expect(await pagesOf({ ...grouped(snapshots), groupsBytesMax: 0 })).toEqual([]);
+    expect(groups?.read?.blocks[0]?.length).toBeGreaterThan(10);
+    expect(await pagesOf(grouped(snapshots, 0))).toEqual([]);
     await expect(pagesOf(sql(`SELECT error('no')`))).rejects.toThrow('no');
     const splits = [objectSplit(UNFETCHABLE.key, UNFETCHABLE, ALL_TIMES)];
     const columns = [{ name: 'time', source: TIME }];

@@ -6,7 +6,7 @@ import { physicalType } from '../types.ts';
 import { sameAs, scalars, sql } from './define.ts';
 import { divide } from './operators.ts';
 import type { FunctionOverload, SqlTextOf } from './overload.ts';
-import { bound, boundBoth, INFINITY, isNumberText, NAN, raise } from './sql-text.ts';
+import { bound, boundBoth, INFINITY, isNumberText, NAN, raise, writtenNumber } from './sql-text.ts';
 
 const NUMERIC = ['(integer) -> integer', '(bigint) -> bigint', '(double) -> double'];
 
@@ -57,12 +57,15 @@ const sign: SqlTextOf = ([a = ''], types) => {
   return bound(a, (x) => `CASE WHEN isnan(${x}) THEN ${x} ELSE ${cast(x)} END`);
 };
 
-/** In C, pow(1, NaN) and pow(-1, ±Infinity) are 1. In Java they are NaN. */
-const power: SqlTextOf = ([a = '', b = '']) =>
-  boundBoth(a, b, (x, p) => {
+const power: SqlTextOf = ([a = '', b = '']) => {
+  // A product is faster, and is rounded exactly as a kernel rounds it.
+  if (Number(writtenNumber(b)) === 2) return bound(a, (x) => `(${x} * ${x})`);
+  return boundBoth(a, b, (x, p) => {
+    // In C, pow(1, NaN) and pow(-1, ±Infinity) are 1. In Java they are NaN.
     const isOpen = `abs(${x}) = 1 AND NOT isfinite(${p})`;
     return `CASE WHEN ${isOpen} THEN ${NAN} ELSE pow(${x}, ${p}) END`;
   });
+};
 
 const modulo: readonly FunctionOverload[] = scalars({
   mod: {

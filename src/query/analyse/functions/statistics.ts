@@ -79,6 +79,27 @@ function overValues(name: string) {
   }));
 }
 
+/**
+ * The entropy is `log2(sum(x)) - sum(x * log2(x)) / sum(x)`. With DISTINCT or a random argument, the
+ * sums would not be over the same values, so the values are collected first.
+ */
+const entropy = aggregateSql(([x = ''], { distinct }) => {
+  if (distinct || x.includes('random('))
+    return { parts: [{ name: 'list', args: [x] }], finish: ([list]) => `fn_entropy(${list})` };
+  const failure = raise('Entropy count argument must be non-negative', 'DOUBLE');
+  return {
+    parts: [
+      { name: 'bool_or', args: [`coalesce(${x} < 0 OR isnan(${x}), false)`] },
+      { name: 'sum', args: [x] },
+      { name: 'sum', args: [`CASE WHEN ${x} > 0 THEN ${x} * ln(${x}) END`] },
+    ],
+    finish: ([isInvalid, total, sum]) =>
+      `CASE WHEN ${isInvalid} THEN ${failure} ` +
+      `WHEN ${total} > 0 THEN greatest((ln(${total}) - ${sum} / ${total}) / ln(2), 0) ` +
+      `WHEN NOT ${isInvalid} THEN 0 END`,
+  };
+});
+
 /** 2^64. A sum of hashes is taken modulo this number. */
 const WRAP = "CAST('18446744073709551616' AS HUGEINT)";
 
@@ -90,7 +111,7 @@ const ofRows = aggregates({
   'entropy(double) -> double': {
     doc: 'The entropy of counts, in bits.',
     errors: ['Entropy count argument must be non-negative'],
-    lower: overValues('fn_entropy'),
+    lower: entropy,
   },
   'checksum<T>(T) -> varbinary': {
     doc: "A checksum of the values that does not depend on their order. Trino's checksums differ.",

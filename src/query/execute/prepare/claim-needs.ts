@@ -66,12 +66,17 @@ function readsOf(operator: Operator): readonly FileRead[] {
   return operator.task.scans.flat().flatMap(({ input }) => seriesReadsOf(input));
 }
 
-/** Large columns are decoded only if a scan names them. */
+/**
+ * Tells the caches what the plan would have liked to find in them, so that they can load it for
+ * later statements. Large columns are decoded only if a scan names them.
+ */
 export function requestFromCaches(
-  { wantedColumns, wantedSeries }: Needs,
+  { wantedColumns, wantedSeries, wantedLastValues }: Needs,
   snapshot: TableSnapshot,
-  { objectCache, sharing, magnetic }: ScanDeps,
+  { objectCache, lastValueCache, sharing, magnetic }: ScanDeps,
 ): void {
+  for (const { table, objects, measures } of wantedLastValues)
+    lastValueCache?.want(table, objects, measures);
   if (objectCache === undefined) return;
   for (const requests of wantedColumns) objectCache.columns.want(requests);
   for (const { scanned, objects: wanted } of wantedSeries) {

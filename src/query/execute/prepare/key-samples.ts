@@ -66,7 +66,7 @@ export class KeySamples {
     const request = { due: new Map(), fragments: [countsOf(object, id, scanned, deps)] };
     return this.#read(request, deps.signal?.() ?? new AbortController().signal).then(
       (response) => {
-        const values = response.kind === 'read' ? quantilesOf(response.results[0]!.groups) : [];
+        const values = response.kind === 'read' ? quantilesOf(response.results[0]!.blocks) : [];
         this.#samples.set(name, { objectKey: object.key, values });
         return values;
       },
@@ -89,11 +89,15 @@ function countsOf(
   const keys = [{ kind: 'series', column }] as const;
   const kernel = { ...NO_FILTER, keys, aggregates: [{ kind: 'count-rows' }] } as const;
   const described = decodableObject(object.base ?? object, { table, columns: [], magnetic });
-  const split = { kind: 'object', ...described, rows: ALL_TIMES, place: 0, isWhole: true } as const;
-  return {
-    ...aggregateOf(kernel, { scanId: 0, names: [] }, [split]),
-    groupsBytesMax: COUNTS_BYTES_MAX,
-  };
+  const split = {
+    kind: 'object',
+    ...described,
+    rows: ALL_TIMES,
+    place: 0,
+    usesSummary: true,
+  } as const;
+  const mode = { kind: 'partial', sentBytesMax: COUNTS_BYTES_MAX } as const;
+  return aggregateOf(kernel, { scanId: 0, names: [], mode }, [split]);
 }
 
 function quantilesOf(blocks: readonly Uint8Array[]): readonly string[] {

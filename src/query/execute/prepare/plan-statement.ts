@@ -142,7 +142,9 @@ export function* planInSteps(
     return { kind: 'fixed', result: constants, uses: lookup.uses, fastPaths };
   }
   const plan = yield* planQueryInSteps(query, context);
-  const isCacheable = statement.kind === 'query' && cached?.form !== undefined;
+  // Normalization computes with constants, which could then not be replaced by those of a later one.
+  const isNormalized = fastPaths.used.has('normalization');
+  const isCacheable = statement.kind === 'query' && cached?.form !== undefined && !isNormalized;
   const isReusable = !(lookup.usesSession || lookup.usesPromql) && lookup.views.all.length === 0;
   if (isCacheable && isReusable) forms?.keep(sql, cached.form, { query, plan }, lookup);
   const times = {

@@ -18,7 +18,7 @@ import type {
 } from '../../../scan/api.ts';
 import type { TileIndex, TileObject } from '../../../tiles/api.ts';
 import type { OpenScan, Resources } from '../../physical/choose/statistics.ts';
-import { hotOf, kindsOf } from '../../physical/rules/sources.ts';
+import { hotAndSealed, inMemoryOf } from '../../physical/rules/sources.ts';
 import type { ScannedTable } from '../../physical/scanned-table.ts';
 import type { KeySamples } from './key-samples.ts';
 
@@ -86,16 +86,20 @@ export function takeSources(
     : undefined;
   const options = { cachedObjectOf, lookedUp, mayOverlap, lastRows, lastRowsSuffice };
   const sources = snapshot.sources(scan, options);
-  if (hotOf(sources).some(({ object }) => object)) recordUse('object_cache');
+  if (inMemoryOf(sources).some(({ object }) => object)) recordUse('object_cache');
   if (lastRows === undefined) return { sources };
   recordUse('last_rows');
   if (lastRows.cached !== undefined) recordUse('last_value_cache');
-  const { objects } = kindsOf(sources);
+  const { objects } = hotAndSealed(sources);
+  const isReplaced = lastRows.cached?.covers;
   // The cache is of no use to a query about an earlier point in time.
-  if (objects.length > 0 && !snapshot.hasSealedRowsFrom(table.id, request.untilTime)) {
-    lastValueCache?.want(table.id, objects, measures);
-  }
-  return { sources, isReplaced: lastRows.cached?.covers };
+  if (objects.length === 0 || snapshot.hasSealedRowsFrom(table.id, request.untilTime))
+    return { sources, isReplaced };
+  return {
+    sources,
+    isReplaced,
+    wantedLastValues: lastValueCache && { table: table.id, objects, measures },
+  };
 }
 
 /** Whether the last-value cache has all that the scan needs of objects. */
@@ -127,6 +131,6 @@ export function openScan(
   const read = { scanId: plan.scan, table, request, seesUncommitted };
   const scan = { ...read, measures, needsLastRowsOnly, lastRowsSuffice, lookedUp };
   const recordUse = (path: FastPath): void => fastPaths.recordUse(path);
-  const { sources, isReplaced } = takeSources(scan, deps, snapshot, recordUse);
-  return { scanned, sources, isReplaced, lookups };
+  const { sources, isReplaced, wantedLastValues } = takeSources(scan, deps, snapshot, recordUse);
+  return { scanned, sources, isReplaced, wantedLastValues, lookups };
 }

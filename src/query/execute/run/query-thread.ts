@@ -120,7 +120,7 @@ async function makePage(
   }
   const { rows, read } = result.page;
   const images = read?.tiles.flatMap(({ image }) => (image ? imageMemory(image) : [])) ?? [];
-  const blocks = [read?.groups, read?.column?.chunks, read?.column?.pages].flatMap(
+  const blocks = [read?.blocks, read?.column?.chunks, read?.column?.pages].flatMap(
     (all) => all ?? [],
   );
   send({ kind: 'page', run, page: result.page }, [rows, ...blocks, ...images]);

@@ -116,7 +116,7 @@ export class ThreadRun {
     const { program, inputs } = subplan;
     if ('task' in program) {
       const groups = await statesOf(program.task, scansIn(subplan), this.#thread, this.#context);
-      return groups.length > subplan.groupsBytesMax ? undefined : { groups: [groups], tiles: [] };
+      return groups.length > subplan.sentBytesMax ? undefined : { blocks: [groups], tiles: [] };
     }
     try {
       this.#stream = await this.#execution.open({ kind: 'sql', text: program.text, inputs });

@@ -49,7 +49,7 @@ export class Analysis {
       const { meter, fragments } = exchange;
       const readings = own.flatMap((result) => result.readings ?? []);
       const rows = rowsOf(readings.filter((each) => each.meter === fragments[0]?.meter));
-      const blocks = own.flatMap(({ groups }) => groups);
+      const blocks = own.flatMap(({ blocks }) => blocks);
       const bytes = sumOf(blocks, ({ length }) => length);
       this.#readings.push(...readings, {
         meter: meter!,

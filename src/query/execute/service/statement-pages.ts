@@ -162,7 +162,7 @@ export class StatementPages {
     return withoutEarlyFailures(this.#rowsOf(prepared, running), prepared, disabled, (paths) => {
       const fastPaths = new FastPaths([...planned.fastPaths.disabled, ...paths]);
       return new FetchedPages(async (signal) => {
-        const options = { signal, hasManyGroups: false, isAlone: false };
+        const options = { signal, hasGivenUp: false, isAlone: false };
         const next = await this.#reopen({ ...planned, fastPaths }, running, options);
         return next instanceof FixedPages ? next : this.#retriedRowsOf(next, running, paths);
       });
@@ -226,7 +226,7 @@ export class StatementPages {
   async #again({ planned, physical }: PreparedQuery, running: Running, signal: AbortSignal) {
     const isAlone = exchangesOf(physical).some(({ fragments }) => fragments[0]?.kind === 'subplan');
     assert(isAlone || !running.hasGivenUp, 'a plan for one worker does not give up');
-    const next = await this.#reopen(planned, running, { signal, hasManyGroups: true, isAlone });
+    const next = await this.#reopen(planned, running, { signal, hasGivenUp: true, isAlone });
     return next instanceof FixedPages ? next : this.#rowsOf(next, { ...running, hasGivenUp: true });
   }
 

@@ -99,7 +99,7 @@ export interface StatementRequest {
 export interface Reopening {
   readonly signal: AbortSignal;
   /** Whether an operator has given up. */
-  readonly hasManyGroups: boolean;
+  readonly hasGivenUp: boolean;
   /** Whether no other process may take part. */
   readonly isAlone: boolean;
 }
@@ -160,11 +160,11 @@ export class StatementPreparer {
   async reopen(
     planned: PlannedQuery,
     request: StatementRequest,
-    { signal, hasManyGroups, isAlone }: Reopening,
+    { signal, hasGivenUp, isAlone }: Reopening,
   ): Promise<PreparedStatement> {
     const { sharing, ...deps } = this.#depsFor(request, () => signal, true, undefined);
     const shared = sharing && !isAlone && { sharing };
-    return await this.#run(request, { ...deps, ...shared, hasManyGroups }, planned);
+    return await this.#run(request, { ...deps, ...shared, hasGivenUp }, planned);
   }
 
   #depsFor(

@@ -51,7 +51,7 @@ export async function writePart(
         if (file.rows > 0) files.push({ ...file, key: await handed.put(handover, path) });
       signal.throwIfAborted();
       if (page.last)
-        return { groups: [], tiles: [], files: files.splice(0), readings: page.readings };
+        return { blocks: [], tiles: [], files: files.splice(0), readings: page.readings };
     }
     return undefined;
   } finally {

@@ -203,8 +203,8 @@ export class SmallQueries {
   }
 
   #choose(planned: PlannedQuery, scanned: ScannedTable, tiles: readonly SnapshotDescriptor[]) {
-    const hot = tiles.map(lentTile);
-    const sources = { space: undefined, hot, objects: [], overlaps: [] };
+    const inMemory = tiles.map(lentTile);
+    const sources = { space: undefined, inMemory, objects: [], overlaps: [] };
     const statistics: Statistics = {
       sourcesOf: (each) => ({ scanned: each, sources }),
       table: () => scanned.table,

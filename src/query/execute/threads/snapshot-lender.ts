@@ -108,16 +108,26 @@ export class SnapshotLender {
       const reads = [{ table, request, isCachedIn }];
       if (neededManifests(reads, snapshot.tiles, snapshot.uncommitted).length > 0) return undefined;
       const fastPaths: FastPath[] = [];
-      const { sources } = takeSources(scan, this.#options, snapshot, (one) => fastPaths.push(one));
-      const { hot, objects, overlaps } = sources;
+      const taken = takeSources(scan, this.#options, snapshot, (one) => fastPaths.push(one));
+      const { wantedLastValues: wanted, sources } = taken;
+      if (wanted) this.#options.lastValueCache?.want(wanted.table, wanted.objects, wanted.measures);
+      const { inMemory, objects, overlaps } = sources;
       if (objects.length + overlaps.length > 0) return undefined;
-      if (sumOf(hot, ({ statistics }) => statistics.rows) > THRESHOLDS.inPlaceCellsMax)
+      if (sumOf(inMemory, ({ statistics }) => statistics.rows) > THRESHOLDS.inPlaceCellsMax)
         return undefined;
       const queryId = newQueryId();
-      const bytesScanned = sumOf(hot, ({ object, statistics }) => (object ?? statistics).bytes);
+      const bytesScanned = sumOf(
+        inMemory,
+        ({ object, statistics }) => (object ?? statistics).bytes,
+      );
       if (token !== undefined) clientTokens.remember(token, queryId);
       this.#loans.set(queryId, { snapshot, uses, bytesScanned, waiting: [] });
-      return { queryId, tiles: hot.map(({ descriptor }) => descriptor), bytesScanned, fastPaths };
+      return {
+        queryId,
+        tiles: inMemory.map(({ descriptor }) => descriptor),
+        bytesScanned,
+        fastPaths,
+      };
     };
     return TableSnapshot.take(this.#options, lend, earlier);
   }

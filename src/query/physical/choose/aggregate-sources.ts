@@ -1,115 +1,250 @@
-/** Divides the sources of a kernel's scan by where their rows are. */
+/**
+ * Sorts the sources of an aggregate's scan by how they will be read. choose-aggregate.ts then
+ * builds the operators for each kind.
+ *
+ *     rows in memory                         the aggregate reads them itself
+ *     objects in the column cache            local threads scan the cached columns
+ *     objects that are not cached            threads or other processes scan their files
+ *     objects that a few late rows overlap   only the series of these rows are deduplicated
+ *
+ * A *late row* was written after an object with its time had been sealed, so it may be a newer
+ * version of one of that object's rows.
+ */
 
+import { ALL_TIMES } from '../../../base/types.ts';
+import type { Slabs } from '../../../memory/api.ts';
 import {
   type Aggregate,
-  type Blocks,
   columnRequest,
   isDecodable,
   isInMemory,
+  listedBy,
   type ObjectSplit,
+  type PartialMode,
   readsBySeries,
+  requestedSeriesFilters,
   rowsOf,
+  type SeriesFilter,
   type Split,
 } from '../../../operators/api.ts';
-import type { TileSources } from '../../../scan/api.ts';
+import {
+  type MemorySource,
+  type Overlap,
+  seriesBoundsIn,
+  type TileSources,
+} from '../../../scan/api.ts';
 import type { TileObject } from '../../../tiles/api.ts';
-import { hasShortSeries } from '../rules/object-reading.ts';
-import { asFiles, hotOf, kindsOf, objectsOf, without } from '../rules/sources.ts';
-import { dividedOverlap } from './divided-overlap.ts';
+import { listsDimensions } from '../../plan/api.ts';
+import { hasShortSeries, scansFiles } from '../rules/object-reading.ts';
+import { balancedShares, scannedShares } from '../rules/shares.ts';
+import { asFiles, hotAndSealed, inMemoryOf, uncachedOf, without } from '../rules/sources.ts';
+import { summable } from '../rules/summaries.ts';
 import { separateLateObjects } from './late-objects.ts';
-import { fileVerdict, type ObjectFragments, objectFragments } from './object-fragments.ts';
 import type { ColumnScan } from './scan-caches.ts';
-import type { KernelScan } from './table-scan.ts';
+import {
+  cacheableSplits,
+  cellsOf,
+  isSelective,
+  type ObjectShare,
+  shareObjects,
+} from './shared-objects.ts';
+import { aggregateOver, type KernelScan } from './table-scan.ts';
 
+/** A scan with a kernel, and what the rest of its statement says about it. */
 export interface StatementScan extends KernelScan {
-  /** The groups that other members have sent for their hot rows. */
+  /** The groups that other members have sent instead of their hot rows. */
   readonly remoteGroups: readonly Uint8Array[];
-  /** Whether the result may need only the newest or oldest bins. */
+  /** Whether the statement may need only the newest or the oldest bins. */
   readonly hasTopBins: boolean;
 }
 
-export interface AggregateChoice {
-  readonly operator: Aggregate;
-  /** The objects whose rows need not be read. */
-  readonly unread: ReadonlySet<TileObject>;
-}
-
-export interface Answered {
-  readonly objects: ReadonlySet<TileObject>;
-  readonly summed: readonly TileObject[];
-  /** The groups of those that are not summed. */
-  readonly known?: Blocks | undefined;
-}
-
-export const UNANSWERED: Answered = { objects: new Set(), summed: [] };
-
-/** The sources whose rows are read. */
-export interface Division {
-  readonly rest: TileSources;
+/** The sources whose rows an aggregate has to read. */
+export interface SortedSources {
+  /** All of them, in the form in which the scan has found them. */
+  readonly all: TileSources;
+  /** The rows in memory, and the overlaps that are deduplicated as a whole. */
   readonly local: readonly Split[];
-  /** All objects of `rest` that need no deduplication, with their cached columns. */
+  /** The objects that need no deduplication, with those of their columns that are cached. */
   readonly objects: readonly ObjectSplit[];
-  /** The fragments of the uncached ones, or undefined if SQL reads them faster. */
-  readonly files: ObjectFragments | undefined;
-  readonly late: ReturnType<typeof dividedOverlap>;
-  /** The rows that SQL would read instead. */
+  /** Who scans the uncached ones among these. It is undefined if SQL would be faster. */
+  readonly files: FileFragments | undefined;
+  /** The fragments that read the objects which late rows overlap. */
+  readonly late: readonly Aggregate<PartialMode>[];
+  /** The number of rows that SQL would have to read instead. */
   readonly rows: number;
 }
 
-/** Also tells the caches what the scan could have used. Returns undefined if only SQL can read it. */
-export function divide(
+export interface FileFragments {
+  /** The objects of each fragment. */
+  readonly shares: readonly ObjectShare[];
+  /** Whether the processes of a cluster divide the objects among themselves. */
+  readonly isShared: boolean;
+  /** Whether the fragments give up if they find too many groups. SQL then takes over. */
+  readonly mayGiveUp: boolean;
+}
+
+/**
+ * `skipped` are the objects whose rows need not be read. It also notes what the scan would have
+ * liked to find in the caches. Returns undefined if only SQL can read some of the sources.
+ */
+export function sortSources(
   sources: TileSources,
-  answered: Answered,
+  skipped: ReadonlySet<TileObject>,
   scan: StatementScan,
-): Division | undefined {
-  const { scanned, kernel, deps, described, caches, textBytesMax } = scan;
-  const unanswered = shortSeriesAsFiles(
-    answered === UNANSWERED ? sources : without(sources, answered.objects),
-    scan,
-  );
-  const columns = columnScanOf(objectsOf(unanswered), scan);
+): SortedSources | undefined {
+  const { scanned, kernel, resources, splitter, caches, textBytesMax } = scan;
+  const read = shortSeriesAsFiles(skipped.size === 0 ? sources : without(sources, skipped), scan);
+  const columns = columnScanOf(uncachedOf(read), scan);
   const {
-    sources: rest,
+    sources: all,
     objects,
     suitable,
   } = columns
-    ? separateLateObjects(unanswered, columns, scan)
-    : { sources: unanswered, objects: [], suitable: [] };
-  const divided = rest.overlaps.map((overlap) => dividedOverlap(overlap, scan));
-  const whole = rest.overlaps.filter((_, at) => divided[at]!.length === 0);
+    ? separateLateObjects(read, columns, scan)
+    : { sources: read, objects: [], suitable: [] };
+  const late = all.overlaps.map((overlap) => fragmentsOfOverlap(overlap, scan));
+  const undivided = all.overlaps.filter((_, at) => late[at]!.length === 0);
   const isReadable = (object: TileObject) => isDecodable(object, scanned.measures, textBytesMax);
-  const local = [...described.tiles(rest.hot, kernel), ...described.overlaps(whole)];
+  const local = [...splitter.tiles(all.inMemory, kernel), ...splitter.overlaps(undivided)];
 
-  const uncached = rest.objects.filter((_, at) => !objects[at]?.isCached);
+  const uncached = all.objects.filter((_, at) => !objects[at]?.isCached);
   const rows =
-    rowsOf(hotOf(sources).map(({ statistics }) => statistics)) + rowsOf(objectsOf(sources));
-  const files = objectFragments(uncached, rows, scan);
-  const readHere = files?.isShared ? { ...rest, objects: [] } : rest;
-  if (objectsOf(readHere).length > 0) {
+    rowsOf(inMemoryOf(sources).map(({ statistics }) => statistics)) + rowsOf(uncachedOf(sources));
+  const files = fragmentsOfFiles(uncached, rows, scan);
+  const readHere = files?.isShared ? { ...all, objects: [] } : all;
+  if (uncachedOf(readHere).length > 0) {
     if (columns) caches.request(columns, readHere, suitable);
-    else caches.requestSeries(scanned, kindsOf(readHere).objects);
+    else caches.requestSeries(scanned, hotAndSealed(readHere).objects);
   }
-  if (!whole.every(({ objects }) => objects.every(isReadable))) return undefined;
-  if (!(deps.readsFragments || local.every(isInMemory))) return undefined;
-  return { rest, local, objects, files, late: divided.flat(), rows };
+  if (!undivided.every(({ objects }) => objects.every(isReadable))) return undefined;
+  if (!(resources.readsFragments || local.every(isInMemory))) return undefined;
+  return { all, local, objects, files, late: late.flat(), rows };
 }
 
 /** Returns undefined unless the kernel can read these objects from the column cache. */
 function columnScanOf(
   objects: readonly TileObject[],
-  { scanned, kernel, deps, described, hasTopBins }: StatementScan,
+  { scanned, kernel, resources, splitter, hasTopBins }: StatementScan,
 ): ColumnScan | undefined {
-  if (objects.length === 0 || deps.hasManyGroups || readsBySeries(kernel)) return undefined;
+  if (objects.length === 0 || resources.hasGivenUp || readsBySeries(kernel)) return undefined;
   const isByTime = hasTopBins || scanned.needsLastRowsOnly;
-  return { scanned, described, columnsOf: columnRequest(kernel, scanned.request), isByTime };
+  return { scanned, splitter, columnsOf: columnRequest(kernel, scanned.request), isByTime };
 }
 
-/** Treats cached objects as uncached if visiting their series costs more than a scan. */
+/** Treats cached objects as uncached if visiting their many series costs more than a file scan. */
 function shortSeriesAsFiles(sources: TileSources, scan: KernelScan): TileSources {
-  const { kernel, thresholds, deps } = scan;
-  const files = sources.hot
+  const { kernel, thresholds, resources } = scan;
+  const files = sources.inMemory
     .filter((source) => hasShortSeries(source, kernel, thresholds))
-    .flatMap(({ object }) => (object && deps.magnetic.hasBeenRead(object) ? object : []));
+    .flatMap(({ object }) => (object && resources.magnetic.hasBeenRead(object) ? object : []));
   const isScanned = files.length > 0 && fileVerdict(files, scan) === 'tentatively';
   return isScanned ? asFiles(sources, files) : sources;
+}
+
+/** Returns whether this attempt of the statement should scan the files of these objects. */
+function fileVerdict(
+  objects: readonly TileObject[],
+  scan: KernelScan,
+): ReturnType<typeof scansFiles> {
+  const { scanned, kernel, resources, fastPaths } = scan;
+  if (!(resources.readsFragments && fastPaths.allows('file_kernels'))) return 'never';
+  const verdict = scansFiles(kernel, objects, scanned, scan);
+  return resources.hasGivenUp && verdict !== 'always' ? 'never' : verdict;
+}
+
+/**
+ * Distributes uncached objects over fragments. Returns undefined if SQL should read them, and with
+ * them all `rows` of the scan.
+ */
+function fragmentsOfFiles(
+  objects: readonly TileObject[],
+  rows: number,
+  scan: KernelScan,
+): FileFragments | undefined {
+  if (objects.length === 0) return { shares: [], isShared: false, mayGiveUp: false };
+  const { scanned, resources, thresholds, textBytesMax } = scan;
+  const isBySeries = readsBySeries(scan.kernel);
+  const sources = cacheableSplits(objects, scan, isBySeries ? 'series' : 'either');
+  const { objectCache, sharing } = resources;
+  const isShared =
+    sharing !== undefined &&
+    objectCache !== undefined &&
+    cellsOf(objects, scanned) > sharing.cellsMax &&
+    sharing.readers().length > 0 &&
+    // For a few series, other processes are faster only once they have cached the objects.
+    (!isSelective(objects, scan) || objectCache.areRequestedOften(sources));
+  if (isShared && objects.every((object) => isDecodable(object, scanned.measures, textBytesMax)))
+    return { shares: shareObjects(sources, sharing), isShared, mayGiveUp: false };
+  const verdict = fileVerdict(objects, scan);
+  const isMinor = rowsOf(objects) <= rows * thresholds.fileShareMax;
+  if (verdict === 'never' || (verdict === 'if-minor' && !isMinor)) return undefined;
+  const mayGiveUp = verdict !== 'always';
+  if (isShared) return { shares: shareObjects(sources, sharing), isShared, mayGiveUp };
+  const threads = resources.readers?.threads ?? 1;
+  const own = sources.map(({ cache: _, ...split }) => split);
+  const isCut = own.length < threads && !listsDimensions(scanned.plan) && !isBySeries;
+  const shares = isCut ? balancedShares(own, threads, thresholds) : scannedShares(own, thresholds);
+  return { shares: shares.map((splits) => ({ splits })), isShared, mayGiveUp };
+}
+
+/**
+ * Divides the work on objects that a few late rows overlap. One late row can overlap many objects
+ * in time, but it can replace a row of only one series. So one fragment deduplicates the series of
+ * the late rows, and the others read all other series as if nothing were late.
+ *
+ * Returns no fragments if it is better to deduplicate the whole overlap.
+ */
+function fragmentsOfOverlap(overlap: Overlap, scan: KernelScan): readonly Aggregate<PartialMode>[] {
+  const { objects, inMemory } = overlap;
+  const { scanned, kernel, resources, thresholds, splitter, fastPaths } = scan;
+  if (objects.length === 0) return [];
+  const verdict = fileVerdict(objects, scan);
+  if (verdict === 'always' || verdict === 'never') return [];
+  const lateRows = inMemory.filter(({ object }) => !object);
+  const series = filtersOfLateSeries(lateRows, resources.memory.slabs);
+  if (series === undefined) return [];
+  const late = { ...kernel, seriesFilters: [...kernel.seriesFilters, ...series.late] };
+  const others = { ...kernel, seriesFilters: [...kernel.seriesFilters, series.others] };
+  const summed = fastPaths.allows('summaries')
+    ? summable(scanned, others, objects, thresholds)
+    : [];
+  const sources = [
+    ...splitter.summed(summed, []),
+    ...scan.caches.sources(
+      objects.filter((object) => !summed.includes(object)),
+      { ...scan, columnsOf: columnRequest(others, scanned.request), isByTime: false },
+    ),
+    ...splitter.tiles(inMemory.filter(({ object }) => object)),
+  ];
+  const mode = { kind: 'partial' } as const;
+  return [
+    aggregateOver(splitter.overlaps([overlap]), { ...scan, kernel: late }, mode),
+    ...scannedShares(sources, thresholds).map((own) =>
+      aggregateOver(own, { ...scan, kernel: others }, mode),
+    ),
+  ];
+}
+
+/** Further dimensions rarely narrow the series, and each is one more column to read. */
+const LATE_DIMENSIONS_MAX = 4;
+
+/**
+ * Returns two filters, of which every series passes exactly one. All series of the late rows pass
+ * `late`, and so do other combinations of their values. Returns undefined if they are too many.
+ */
+function filtersOfLateSeries(
+  tiles: readonly MemorySource[],
+  slabs: Slabs,
+): { readonly late: readonly SeriesFilter[]; readonly others: SeriesFilter } | undefined {
+  const bounds = seriesBoundsIn(tiles, slabs);
+  if (bounds === undefined) return undefined;
+  const dimensions = [...bounds.dimensions]
+    .sort(([, a], [, b]) => b.length - a.length)
+    .slice(0, LATE_DIMENSIONS_MAX);
+  const late = requestedSeriesFilters({ ...ALL_TIMES, ...bounds, dimensions: new Map(dimensions) });
+  const operands = late.flatMap((operand): SeriesFilter[] => [
+    { kind: 'not', operand },
+    { kind: 'is-null', column: listedBy(operand)!.column },
+  ]);
+  return { late, others: { kind: 'or', operands } };
 }

@@ -23,9 +23,9 @@ import {
 import type { TileSources } from '../../../scan/api.ts';
 import type { TileObject } from '../../../tiles/api.ts';
 import type { PlannedBySeries } from '../../plan/api.ts';
-import { blockBytesMax } from '../rules/object-reading.ts';
+import { statesBytesMaxOf } from '../rules/object-reading.ts';
 import { decodedRows } from '../rules/requested-rows.ts';
-import { hotOf, objectsOf } from '../rules/sources.ts';
+import { inMemoryOf, uncachedOf } from '../rules/sources.ts';
 import type { Resources } from './statistics.ts';
 import type { TableScan } from './table-scan.ts';
 
@@ -37,17 +37,19 @@ export interface SourcedScan extends TableScan {
 export function chooseBySeries(
   { tree, output }: PlannedBySeries,
   scans: readonly SourcedScan[],
-  { thresholds, engineBytesMax = Infinity, hasManyGroups, readers, subplan }: Resources,
+  { thresholds, engineBytesMax = Infinity, hasGivenUp, readers, subplan }: Resources,
 ): BySeries | undefined {
-  if (output.kind === 'groups' && (hasManyGroups || readsBySeries(output.kernel))) return undefined;
+  if (output.kind === 'groups' && (hasGivenUp || readsBySeries(output.kernel))) return undefined;
   if (!scans.every(isReadable)) return undefined;
-  const hot = scans.flatMap(({ sources }) => hotOf(sources).map(({ statistics }) => statistics));
-  const files = scans.flatMap(({ sources }) => objectsOf(sources));
+  const hot = scans.flatMap(({ sources }) =>
+    inMemoryOf(sources).map(({ statistics }) => statistics),
+  );
+  const files = scans.flatMap(({ sources }) => uncachedOf(sources));
   const rows = rowsOf([...hot, ...files]);
   const bytesMax = Math.min(thresholds.orderedBytesMax, engineBytesMax / 2);
   const partitionRowsMax = bytesMax / (COSTS.orderedCellBytes * widthOf(tree));
   // A second plan must not give up.
-  if (hasManyGroups && (files.length > 0 || rows > partitionRowsMax)) return undefined;
+  if (hasGivenUp && (files.length > 0 || rows > partitionRowsMax)) return undefined;
   const isDivided = files.length === 0 && partitionsIn(tree)[0]!.keys.length > 0;
   const worthwhile = Math.floor((rows * COSTS.orderedRowCells) / thresholds.parallelCellsMin);
   const threads = isDivided ? Math.max(1, Math.min(readers?.threads ?? 1, worthwhile)) : 1;
@@ -65,7 +67,7 @@ export function chooseBySeries(
     output:
       output.kind === 'rows'
         ? output
-        : { ...output, blockBytesMax: blockBytesMax(rows, threads, scans[0]!) },
+        : { ...output, statesBytesMax: statesBytesMaxOf(rows, threads, scans[0]!) },
     batchRows: thresholds.orderedBatchRows,
     partitionRowsMax,
     decodedBytesMax: bytesMax,
@@ -81,16 +83,16 @@ export function chooseBySeries(
 function isReadable({ sources, scanned, textBytesMax, thresholds }: SourcedScan): boolean {
   const isLong = ({ rows, series }: TileObject): boolean =>
     rows <= thresholds.extractedRowsMax || rows >= (series?.count ?? 0) * thresholds.seriesFileRows;
-  return objectsOf(sources).every(
+  return uncachedOf(sources).every(
     (object) => isLong(object) && isDecodable(object, scanned.measures, textBytesMax),
   );
 }
 
 function scanOver(
-  { scanned, sources, described }: SourcedScan,
+  { scanned, sources, splitter }: SourcedScan,
   filter: Scan['filter'] = NO_FILTER,
 ): Scan {
-  const splits = described.all(sources);
+  const splits = splitter.all(sources);
   return { kind: 'scan', scanId: scanned.plan.scan, splits, filter, columns: scanned.columns };
 }
 
@@ -103,7 +105,7 @@ function decodedBytes(
   const sizes = partitionsIn(operator.input).map(({ input }, at) => {
     const { sources, scanned } = scans[at]!;
     const distant = new Set(distantObjects(operator, input)?.objects.map(({ file }) => file.key));
-    return sumOf(objectsOf(sources), (object) => {
+    return sumOf(uncachedOf(sources), (object) => {
       const columns = columnsIn(object, scanned.measures);
       const rows = decodedRows([object], scanned.request) * (subplan?.shareOf(object.key) ?? 1);
       return distant.has(object.key) ? 0 : cachedBytes({ rows, columns });

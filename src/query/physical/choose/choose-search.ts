@@ -9,7 +9,7 @@ import {
 import type { TileSources } from '../../../scan/api.ts';
 import { searchesObjects } from '../rules/object-reading.ts';
 import { balancedShares } from '../rules/shares.ts';
-import { objectsOf, without } from '../rules/sources.ts';
+import { uncachedOf, without } from '../rules/sources.ts';
 import { separateLateObjects } from './late-objects.ts';
 import { cacheableSplits, shareObjects, sharingOf } from './shared-objects.ts';
 import type { TableScan } from './table-scan.ts';
@@ -28,27 +28,27 @@ export function chooseSearch(
   requested: RequestedRows,
   tableScan: TableScan & { readonly hasSql: boolean },
 ): SearchChoice | undefined {
-  const { scanned, deps, described, caches, fastPaths, thresholds } = tableScan;
-  const objects = objectsOf(sources);
+  const { scanned, resources, splitter, caches, fastPaths, thresholds } = tableScan;
+  const objects = uncachedOf(sources);
   const { columns, filter, top } = requested;
-  if (objects.length === 0 || !deps.readsFragments || deps.hasManyGroups) return undefined;
+  if (objects.length === 0 || !resources.readsFragments || resources.hasGivenUp) return undefined;
   const verdict = searchesObjects(requested, objects, scanned, tableScan);
   if (verdict === 'never') return undefined;
 
   const outputs = columns.flatMap(({ source }) => (source.kind === 'version' ? [] : source));
   const columnsOf = columnRequest(filter, scanned.request, outputs);
-  const scan = { scanned, described, columnsOf, isByTime: isTopByTime(top) };
+  const scan = { scanned, splitter, columnsOf, isByTime: isTopByTime(top) };
   const separated = separateLateObjects(sources, scan, tableScan);
   const readsFiles = verdict === 'always' && fastPaths.allows('file_kernels');
   const uncached = sources.objects.filter((_, at) => !separated.objects[at]?.isCached);
   // A search by time mostly ends in its nearest object.
   const maySend = fastPaths.allows('file_kernels') && !scan.isByTime;
-  const sharing = maySend ? sharingOf(uncached, scanned, deps) : undefined;
+  const sharing = maySend ? sharingOf(uncached, scanned, resources) : undefined;
   const sent = new Set(sharing && uncached);
   caches.request(scan, sharing ? without(sources, sent) : sources, separated.suitable);
   // SQL deduplicates either all overlaps or none.
   const needsSql = separated.sources.overlaps.some((overlap) => overlap.objects.length > 0);
-  const { hot, objects: searched, overlaps } = needsSql ? sources : separated.sources;
+  const { inMemory, objects: searched, overlaps } = needsSql ? sources : separated.sources;
   if (searched.length === 0 || (needsSql && !tableScan.hasSql)) return undefined;
   const read = separated.objects.filter(
     (_, at) => at < searched.length && !sent.has(searched[at]!),
@@ -57,9 +57,9 @@ export function chooseSearch(
 
   caches.recordUse(read);
   // Without a filter, the nearest source usually has all rows, and further threads would add work.
-  const threads = scan.isByTime && filter.rowFilters.length === 0 ? 1 : deps.readers?.threads;
+  const threads = scan.isByTime && filter.rowFilters.length === 0 ? 1 : resources.readers?.threads;
   const shares = balancedShares(
-    [...described.tiles(hot, filter), ...read],
+    [...splitter.tiles(inMemory, filter), ...read],
     threads ?? 1,
     thresholds,
   );
@@ -69,7 +69,7 @@ export function chooseSearch(
   if (sharing) fastPaths.recordUse('remote_aggregation');
   const foundBytesMax = Math.min(
     thresholds.foundBytesMax,
-    (deps.engineBytesMax ?? Infinity) / 2 / (shares.length + remote.length),
+    (resources.engineBytesMax ?? Infinity) / 2 / (shares.length + remote.length),
   );
   const { scan: scanId } = scanned.plan;
   const searchOf = (splits: readonly Split[]): Scan => {

@@ -3,16 +3,21 @@
 import type { FastPaths } from '../../../base/fast-paths.ts';
 import { withRelations } from '../../../base/text/sql-template.ts';
 import { OBJECT_ROW_GROUP_ROWS } from '../../../magnetic/api.ts';
-import { type Aggregate, type BySeries, partitionsIn } from '../../../operators/api.ts';
+import {
+  type Aggregate,
+  type BySeries,
+  partitionsIn,
+  subqueriesOf,
+} from '../../../operators/api.ts';
 import { subqueryOf, walk } from '../../analyse/tree.ts';
 import type { Relation } from '../../analyse/typed.ts';
 import { lowerQuery, sortsAllRows, threadBytesOf } from '../../lower/api.ts';
 import {
   type PlannedPasses,
   planBySeries,
+  planPasses,
   type QueryPlan,
   sqlPlan,
-  windowPasses,
   withBandJoins,
 } from '../../plan/api.ts';
 import { inputsOf, type Operator, type PhysicalPlan, type Promql } from '../physical-plan.ts';
@@ -35,7 +40,7 @@ export function sqlOver(
   choices: ScanChoices,
   { thresholds, engineBytesMax, subplan }: Resources,
 ): Rooted | undefined {
-  const all = aggregates.flatMap((each) => [each, ...(each.subqueries ?? [])]);
+  const all = aggregates.flatMap((each) => [each, ...subqueriesOf(each)]);
   const running = new Set(all.map(({ input }) => input.scanId));
   const logical = sqlPlan(query.plan, query, { running, exactScans: true });
   const tables = tablesOf(query, logical).filter(
@@ -93,7 +98,7 @@ function recordOrdered(operator: Operator, fastPaths: FastPaths): void {
   for (const input of inputsOf(operator)) recordOrdered(input, fastPaths);
 }
 
-/** Returns the windows that are too large for the engine to compute at once. */
+/** Returns the windows and groupings that are too large for the engine to compute at once. */
 function passesOf(
   { relation }: QueryPlan,
   { fastPaths }: LogicalQuery,
@@ -101,7 +106,7 @@ function passesOf(
   engineBytesMax: number | undefined,
 ): PlannedPasses | undefined {
   if (engineBytesMax === undefined || !fastPaths.allows('window_passes')) return undefined;
-  const passes = windowPasses(relation, { engineBytesMax, rows });
+  const passes = planPasses(relation, { engineBytesMax, rows });
   if (passes.size > 0) fastPaths.recordUse('window_passes');
   return passes;
 }

@@ -33,7 +33,7 @@ export function separateLateObjects(
   const objects = [...scan.caches.sources(all, columns)];
   const suitable: TileObject[] = [];
   const overlaps = sources.overlaps.map((overlap): Overlap => {
-    const late = overlap.hot.flatMap(({ object, descriptor }) => (object ? [] : descriptor));
+    const late = overlap.inMemory.flatMap(({ object, descriptor }) => (object ? [] : descriptor));
     const lateRows = rowsOf(late.map(({ statistics }) => statistics));
     const own = overlap.objects.filter((object) => suits(object, lateRows, columns, scan));
     suitable.push(...own);
@@ -46,7 +46,7 @@ export function separateLateObjects(
     if (!scanned.every(({ isCached }) => isCached)) return overlap;
     all.push(...own);
     objects.push(...scanned);
-    return { hot: overlap.hot, objects: [], scanned };
+    return { inMemory: overlap.inMemory, objects: [], scanned };
   });
   return { sources: { ...sources, objects: all, overlaps }, objects, suitable };
 }

@@ -5,7 +5,7 @@ import { type columnRequest, isDecodable, type ObjectSplit } from '../../../oper
 import type { TileSources } from '../../../scan/api.ts';
 import type { TileObject } from '../../../tiles/api.ts';
 import { prefersColumns } from '../rules/object-reading.ts';
-import { kindsOf } from '../rules/sources.ts';
+import { hotAndSealed } from '../rules/sources.ts';
 import type { ScanSplits } from '../scan-splits.ts';
 import type { ScannedTable } from '../scanned-table.ts';
 import type { Needs, Resources } from './statistics.ts';
@@ -13,26 +13,26 @@ import type { Needs, Resources } from './statistics.ts';
 /** A scan that can read columns. */
 export interface ColumnScan {
   readonly scanned: ScannedTable;
-  readonly described: ScanSplits;
+  readonly splitter: ScanSplits;
   readonly columnsOf: ReturnType<typeof columnRequest>;
   /** Whether it needs only the newest or oldest rows of each series. */
   readonly isByTime: boolean;
 }
 
 export class ScanCaches {
-  readonly #deps: Resources;
+  readonly #resources: Resources;
   readonly #needs: Needs;
   readonly #fastPaths: FastPaths;
 
-  constructor(deps: Resources, needs: Needs, fastPaths: FastPaths) {
-    this.#deps = deps;
+  constructor(resources: Resources, needs: Needs, fastPaths: FastPaths) {
+    this.#resources = resources;
     this.#needs = needs;
     this.#fastPaths = fastPaths;
   }
 
   /** Describes objects with the columns that are cached. */
   sources(objects: readonly TileObject[], scan: ColumnScan): readonly ObjectSplit[] {
-    const sources = scan.described.objects(objects);
+    const sources = scan.splitter.objects(objects);
     const cache = this.#columns;
     if (cache === undefined || objects.length === 0) return sources;
     this.#needs.readsColumns = true;
@@ -55,7 +55,7 @@ export class ScanCaches {
   request(scan: ColumnScan, sources: TileSources, suitable: readonly TileObject[]): void {
     const { scanned, isByTime } = scan;
     if (this.#hasRequested(scanned)) return;
-    const { thresholds } = this.#deps;
+    const { thresholds } = this.#resources;
     const late = sources.overlaps.flatMap(({ objects }) => objects);
     const byColumns = new Set(
       this.#columns && [
@@ -72,13 +72,13 @@ export class ScanCaches {
       );
     this.requestSeries(
       scanned,
-      kindsOf(sources).objects.filter((each) => !byColumns.has(each)),
+      hotAndSealed(sources).objects.filter((each) => !byColumns.has(each)),
     );
   }
 
   /** Requests objects from the object cache. */
   requestSeries(scanned: ScannedTable, objects: readonly TileObject[]): void {
-    if (this.#deps.objectCache === undefined || this.#hasRequested(scanned)) return;
+    if (this.#resources.objectCache === undefined || this.#hasRequested(scanned)) return;
     this.#needs.wantedSeries.push({ scanned, objects });
   }
 
@@ -86,11 +86,11 @@ export class ScanCaches {
   #hasRequested({ plan }: ScannedTable): boolean {
     const { wantedSeries } = this.#needs;
     const isCounted = wantedSeries.some(({ scanned }) => scanned.plan.scan === plan.scan);
-    return this.#deps.hasManyGroups === true || isCounted;
+    return this.#resources.hasGivenUp === true || isCounted;
   }
 
   get #columns() {
-    const { objectCache, readsFragments } = this.#deps;
+    const { objectCache, readsFragments } = this.#resources;
     return readsFragments && this.#fastPaths.allows('column_cache')
       ? objectCache?.columns
       : undefined;

@@ -31,14 +31,18 @@ import type { DirectResult, DirectRows, PlannedBySeries } from '../../plan/api.t
 import { BRANCH_STEP, type SqlInput } from '../physical-plan.ts';
 import { hasShortSeries, isQuickerAsFile, rowGroupBytes } from '../rules/object-reading.ts';
 import { requestedRows } from '../rules/requested-rows.ts';
-import { asFiles, hotOf, kindsOf, objectsOf } from '../rules/sources.ts';
+import { asFiles, hotAndSealed, inMemoryOf, uncachedOf } from '../rules/sources.ts';
 import { ScanSplits } from '../scan-splits.ts';
 import type { ScannedTable } from '../scanned-table.ts';
-import { chooseAggregate } from './choose-aggregate.ts';
+import type { StatementScan } from './aggregate-sources.ts';
+import {
+  type AggregateChoice,
+  chooseAggregate,
+  joinedAggregate,
+  undividedAggregate,
+} from './choose-aggregate.ts';
 import { chooseBySeries } from './choose-by-series.ts';
 import { chooseSearch, type RequestedRows } from './choose-search.ts';
-import type { AggregateChoice } from './divide-sources.ts';
-import { joinedAggregate, undividedAggregate } from './one-thread.ts';
 import { ScanCaches } from './scan-caches.ts';
 import type { Needs, OpenScan, Resources, Statistics } from './statistics.ts';
 import { tableRelation } from './table-relation.ts';
@@ -95,17 +99,18 @@ export class ScanChoices {
     readsColumns: false,
     wantedColumns: [],
     wantedSeries: [],
+    wantedLastValues: [],
   };
   readonly #statistics: Statistics;
-  readonly #deps: Resources;
+  readonly #resources: Resources;
   readonly #fastPaths: FastPaths;
   readonly #caches: ScanCaches;
 
-  constructor(statistics: Statistics, deps: Resources, fastPaths: FastPaths) {
+  constructor(statistics: Statistics, resources: Resources, fastPaths: FastPaths) {
     this.#statistics = statistics;
-    this.#deps = deps;
+    this.#resources = resources;
     this.#fastPaths = fastPaths;
-    this.#caches = new ScanCaches(deps, this.needs, fastPaths);
+    this.#caches = new ScanCaches(resources, this.needs, fastPaths);
   }
 
   /** Returns undefined if SQL should read the rows instead. */
@@ -127,7 +132,7 @@ export class ScanChoices {
     if (choices.length <= subqueries.length) return undefined;
     const [outer, ...inner] = choices.map((choice) => this.#accept(choice));
     this.#fastPaths.recordUse('semi_joins');
-    return { ...outer!, subqueries: inner };
+    return { ...outer!, mode: { ...outer!.mode, subqueries: inner } };
   }
 
   /**
@@ -144,8 +149,8 @@ export class ScanChoices {
     const isSorted = direct.result.order.length > 0 && top === undefined;
     const search = isSorted ? undefined : this.#search(scan, requested, { hasSql: false });
     if (search === undefined && !this.#isInMemory(scan)) return undefined;
-    const rows = isSorted ? rowsOf(hotOf(sources).map(({ statistics }) => statistics)) : 0;
-    if (rows > this.#deps.thresholds.directSortRowsMax) return undefined;
+    const rows = isSorted ? rowsOf(inMemoryOf(sources).map(({ statistics }) => statistics)) : 0;
+    if (rows > this.#resources.thresholds.directSortRowsMax) return undefined;
     return this.#scan(scanned, search?.left ?? sources, requested, search?.exchanges);
   }
 
@@ -154,7 +159,7 @@ export class ScanChoices {
     const scans = tables.map((each) => ({ ...this.#tableScan(each), ...this.open(each) }));
     if (!scans.every(({ sources }) => this.#mayRead(sources))) return undefined;
     for (const scan of scans) this.#isInMemory(scan);
-    const operator = chooseBySeries(planned, scans, this.#deps);
+    const operator = chooseBySeries(planned, scans, this.#resources);
     if (operator?.gathered) this.#fastPaths.recordUse('parallel_scan');
     if (operator && scans.some(({ sources }) => sources.overlaps.length > 0))
       this.#fastPaths.recordUse('memory_deduplication');
@@ -165,9 +170,9 @@ export class ScanChoices {
   series(scanned: ScannedTable): Omit<SeriesScan, keyof MetricMapping> {
     const { sources } = this.open(scanned);
     const { scan: scanId, seriesFilters = [] } = scanned.plan;
-    const files = objectsOf(sources);
+    const files = uncachedOf(sources);
     if (files.length > 0 && !scanned.needsLastRowsOnly)
-      this.#caches.requestSeries(scanned, kindsOf(sources).objects);
+      this.#caches.requestSeries(scanned, hotAndSealed(sources).objects);
     // Files are fetched ahead in the order in which they will be read.
     const objects = sources.objects.toSorted((a, b) => Number(a.minTime - b.minTime));
     const splits = this.#splits(scanned).all({ ...sources, objects });
@@ -188,11 +193,11 @@ export class ScanChoices {
     const requested = { columns: scanned.columns, ...scanned.narrowing };
     const search = this.#search(scan, requested, { hasSql: true });
     const sources = search?.left ?? this.#withFiles(scan);
-    if (filters && (search || hotOf(sources).length > 0))
+    if (filters && (search || inMemoryOf(sources).length > 0))
       this.#fastPaths.recordUse(top ? 'top_rows' : 'scan_filters');
-    const hot = isTopByTime(top) ? [] : hotOf(sources).map(({ statistics }) => statistics);
-    sql.rows += rowsOf([...hot, ...objectsOf(sources)]);
-    const stored = sumOf(objectsOf(sources), (object) => requestedRows(object, scanned.request));
+    const hot = isTopByTime(top) ? [] : inMemoryOf(sources).map(({ statistics }) => statistics);
+    sql.rows += rowsOf([...hot, ...uncachedOf(sources)]);
+    const stored = sumOf(uncachedOf(sources), (object) => requestedRows(object, scanned.request));
     sql.requestedRows.set(scanId, rowsOf(hot) + stored);
     if (sources.objects.length === 0 && sources.overlaps.length === 0) {
       sql.operators.push(this.#scan(scanned, sources, requested, search?.exchanges));
@@ -211,21 +216,23 @@ export class ScanChoices {
     const scan = this.#statistics.sourcesOf(scanned);
     const { sources, lookups } = scan;
     this.scans.set(scanned.plan.scan, scan);
-    for (const { object, statistics } of hotOf(sources)) this.bytes += (object ?? statistics).bytes;
-    for (const { bytes } of objectsOf(sources)) this.bytes += bytes;
+    if (scan.wantedLastValues) this.needs.wantedLastValues.push(scan.wantedLastValues);
+    for (const { object, statistics } of inMemoryOf(sources))
+      this.bytes += (object ?? statistics).bytes;
+    for (const { bytes } of uncachedOf(sources)) this.bytes += bytes;
     if (lookups === undefined || lookups.rows.size === 0) return scan;
     // Objects with few series are looked up only because they are remote and not cached yet.
     const lookedUp = [...lookups.rows.keys()];
-    if (!lookedUp.some((object) => this.#deps.seriesLookups?.hasManySeries(object)))
-      this.#caches.requestSeries(scanned, [...lookedUp, ...kindsOf(sources).objects]);
+    if (!lookedUp.some((object) => this.#resources.seriesLookups?.hasManySeries(object)))
+      this.#caches.requestSeries(scanned, [...lookedUp, ...hotAndSealed(sources).objects]);
     return scan;
   }
 
-  #aggregate(
+  #aggregate<Mode>(
     scanned: ScannedTable,
-    choose: typeof chooseAggregate,
+    choose: (open: OpenScan, scan: StatementScan) => AggregateChoice<Mode> | undefined,
     direct?: DirectResult,
-  ): AggregateChoice | undefined {
+  ): AggregateChoice<Mode> | undefined {
     const kernel = assertDefined(scanned.kernel, 'a kernel');
     const scan = this.open(scanned);
     if (!this.#mayRead(scan.sources)) return undefined;
@@ -238,7 +245,7 @@ export class ScanChoices {
     });
   }
 
-  #accept({ operator, unread }: AggregateChoice): Aggregate {
+  #accept<Mode>({ operator, unread }: AggregateChoice<Mode>): Aggregate<Mode> {
     const { scanId } = operator.input;
     if (unread.size > 0)
       this.scans.set(scanId, { ...this.scans.get(scanId)!, unread: unread.size });
@@ -252,22 +259,22 @@ export class ScanChoices {
     requested: RequestedRows,
     { hasSql }: { readonly hasSql: boolean },
   ): { readonly exchanges: readonly Exchange[]; readonly left: TileSources } | undefined {
-    if (objectsOf(sources).length === 0) return undefined;
+    if (uncachedOf(sources).length === 0) return undefined;
     const search = chooseSearch(sources, requested, { ...this.#tableScan(scanned), hasSql });
     if (search === undefined) return undefined;
     const { exchanges, overlaps } = search;
-    return { exchanges, left: { ...sources, hot: [], objects: [], overlaps } };
+    return { exchanges, left: { ...sources, inMemory: [], objects: [], overlaps } };
   }
 
   /** Returns the sources for SQL, which reads some cached objects faster from their files. */
   #withFiles(scan: OpenScan): TileSources {
     const { scanned, sources: found } = scan;
     const { scan: scanId, top } = scanned.plan;
-    const { thresholds, magnetic } = this.#deps;
+    const { thresholds, magnetic } = this.#resources;
     const isFile = (object: TileObject): boolean =>
       top === undefined && isQuickerAsFile(object, scanned, thresholds);
     // Cached objects that may overlap hot rows are deduplicated in memory.
-    const files = found.hot.flatMap((source) => {
+    const files = found.inMemory.flatMap((source) => {
       const { object } = source;
       if (object === undefined || top || !magnetic.hasBeenRead(object)) return [];
       const isShort = hasShortSeries(source, scanned.earlyFilters, thresholds);
@@ -291,15 +298,17 @@ export class ScanChoices {
       found,
     }: StatementShape & { readonly found: Scan | undefined },
   ): void {
-    const { magnetic, engineBytesMax } = this.#deps;
+    const { magnetic, engineBytesMax } = this.#resources;
     const { scan: scanId } = scanned.plan;
     let branches = 0;
     const newScanId = () => scanId + ++branches * BRANCH_STEP;
     const merged = this.#mergedVersions(scanned, sources);
     const read = merged === undefined ? sources : { ...sources, overlaps: [] };
-    const objects = objectsOf(read);
+    const objects = uncachedOf(read);
     const isStreamed = this.#streams(objects, isLimited && read.overlaps.length === 0);
-    const rewritten = rowsOf(kindsOf({ ...read, hot: [] }).hot.map(({ statistics }) => statistics));
+    const rewritten = rowsOf(
+      hotAndSealed({ ...read, inMemory: [] }).hot.map(({ statistics }) => statistics),
+    );
     sql.rewrittenRows += rewritten;
     for (const object of objects)
       sql.rowGroupBytes = Math.max(sql.rowGroupBytes, rowGroupBytes(object, scanned.measures));
@@ -332,20 +341,20 @@ export class ScanChoices {
    */
   #mergedVersions(scanned: ScannedTable, all: TileSources): Scan | undefined {
     if (all.overlaps.length === 0 || !this.#mayRead(all)) return undefined;
-    const sources = { ...all, hot: [], objects: [] };
+    const sources = { ...all, inMemory: [], objects: [] };
     if (!this.#isInMemory({ scanned, sources })) return undefined;
     return this.#scan(scanned, sources, { columns: scanned.columns, ...scanned.narrowing });
   }
 
   #scan(
     scanned: ScannedTable,
-    { hot, overlaps }: TileSources,
+    { inMemory, overlaps }: TileSources,
     { columns, filter, top }: RequestedRows,
     gathered?: readonly Exchange[],
   ): Scan {
     if (overlaps.length > 0) this.#fastPaths.recordUse('memory_deduplication');
-    const described = this.#splits(scanned);
-    const splits = [...described.tiles(hot, filter), ...described.overlaps(overlaps)];
+    const splitter = this.#splits(scanned);
+    const splits = [...splitter.tiles(inMemory, filter), ...splitter.overlaps(overlaps)];
     const scan: Scan = { kind: 'scan', scanId: scanned.plan.scan, splits, filter, columns, top };
     return gathered ? { ...scan, gathered } : scan;
   }
@@ -355,7 +364,7 @@ export class ScanChoices {
    * together. It also needs memory for each file, which it cannot spill.
    */
   #streams(objects: readonly TileObject[], isLimited: boolean): boolean {
-    const { magnetic, subplan, engineBytesMax = Infinity } = this.#deps;
+    const { magnetic, subplan, engineBytesMax = Infinity } = this.#resources;
     if (objects.length === 0) return false;
     const files = sumOf(objects, ({ base }) => (base === undefined ? 1 : 2));
     const filesMax = Math.max(SQL_FILES_MIN, engineBytesMax / 2 / COSTS.sqlFileBytes);
@@ -371,26 +380,30 @@ export class ScanChoices {
 
   /** Whether all sources are in memory. If not, requests the missing objects from the cache. */
   #isInMemory({ scanned, sources }: OpenScan): boolean {
-    if (objectsOf(sources).length === 0) return true;
-    this.#caches.requestSeries(scanned, kindsOf(sources).objects);
+    if (uncachedOf(sources).length === 0) return true;
+    this.#caches.requestSeries(scanned, hotAndSealed(sources).objects);
     return false;
   }
 
   #tableScan(scanned: ScannedTable): TableScan {
-    const deps = this.#deps;
+    const resources = this.#resources;
     return {
       scanned,
-      deps,
-      thresholds: deps.thresholds,
-      textBytesMax: deps.objectCache?.textBytesMax ?? 0,
-      engineBytesMax: deps.engineBytesMax,
+      resources,
+      thresholds: resources.thresholds,
+      textBytesMax: resources.objectCache?.textBytesMax ?? 0,
+      engineBytesMax: resources.engineBytesMax,
       fastPaths: this.#fastPaths,
-      described: this.#splits(scanned),
+      splitter: this.#splits(scanned),
       caches: this.#caches,
     };
   }
 
   #splits(scanned: ScannedTable): ScanSplits {
-    return new ScanSplits(scanned, this.#statistics.table(scanned.table.id), this.#deps.magnetic);
+    return new ScanSplits(
+      scanned,
+      this.#statistics.table(scanned.table.id),
+      this.#resources.magnetic,
+    );
   }
 }

@@ -55,11 +55,11 @@ export function sharingOf(
 /** Describes objects with the cache in which their readers keep them. */
 export function cacheableSplits(
   objects: readonly TileObject[],
-  { scanned, deps, described, thresholds, fastPaths, textBytesMax }: TableScan,
+  { scanned, resources, splitter, thresholds, fastPaths, textBytesMax }: TableScan,
   reads: 'series' | 'columns' | 'either',
 ): readonly ObjectSplit[] {
-  const splits = described.objects(objects);
-  const { objectCache, sharing } = deps;
+  const splits = splitter.objects(objects);
+  const { objectCache, sharing } = resources;
   if (objectCache === undefined || sharing === undefined) return splits;
   // Objects that exceed the caches of all processes together would only evict each other.
   const bytes = sumOf(splits, ({ resident }) => cachedBytes(resident));

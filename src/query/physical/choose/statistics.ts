@@ -48,6 +48,8 @@ export interface OpenScan {
   readonly sources: TileSources;
   /** Present if the last-value cache replaces objects. Returns whether it replaces this one. */
   readonly isReplaced?: ((object: TileObject) => boolean) | undefined;
+  /** Present if the last-value cache could have replaced objects, but does not have their rows. */
+  readonly wantedLastValues?: LastValuesRequest | undefined;
   /** Present if series indexes have been read for the scan. */
   readonly lookups?: Lookups | undefined;
 }
@@ -73,7 +75,7 @@ export interface Resources {
   /** Present while a subplan is chosen. It reads about this share of the object with a key. */
   readonly subplan?: { shareOf(key: string): number };
   /** Whether an operator of an earlier plan has given up. */
-  readonly hasManyGroups?: boolean;
+  readonly hasGivenUp?: boolean;
 }
 
 export interface LocalReaders {
@@ -98,4 +100,12 @@ export interface Needs {
     readonly scanned: ScannedTable;
     readonly objects: readonly TileObject[];
   }[];
+  readonly wantedLastValues: LastValuesRequest[];
+}
+
+/** Asks the last-value cache to keep the last row of each series in these objects. */
+export interface LastValuesRequest {
+  readonly table: TableId;
+  readonly objects: readonly TileObject[];
+  readonly measures: ScannedTable['measures'];
 }

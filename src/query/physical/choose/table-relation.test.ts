@@ -160,7 +160,7 @@ async function read(
     cut === undefined ? [find({})] : [find({ untilTime: cut }), find({ fromTime: cut })];
   const sources = {
     ...assertDefined(sides[0], 'sources'),
-    hot: sides.flatMap(({ hot }) => hot),
+    inMemory: sides.flatMap(({ inMemory }) => inMemory),
     objects: sides.flatMap(({ objects }) => objects),
     overlaps: sides.flatMap(({ overlaps }) => overlaps),
   };

@@ -90,7 +90,7 @@ class RelationBuilder {
   }
 
   branches(): readonly string[] {
-    const { hot, objects, overlaps } = this.#request.sources;
+    const { inMemory, objects, overlaps } = this.#request.sources;
     const branches = overlaps.length === 0 ? [] : [this.#named(this.#merged(overlaps))];
     for (const scan of this.#request.decided ?? []) {
       this.inputs.push(scan);
@@ -99,8 +99,8 @@ class RelationBuilder {
     const stored = this.#objects(objects, this.#held);
     if (stored !== undefined) branches.push(this.#named(stored));
     // At least one branch is needed, for the types of the columns.
-    if (hot.length > 0 || branches.length === 0) {
-      branches.push(this.#named(this.#hot(hot, this.#held, this.#request.narrowing)));
+    if (inMemory.length > 0 || branches.length === 0) {
+      branches.push(this.#named(this.#hot(inMemory, this.#held, this.#request.narrowing)));
     }
     return branches;
   }
@@ -135,7 +135,7 @@ class RelationBuilder {
       held,
       true,
     );
-    const cached = overlaps.flatMap(({ hot }) => hot.filter(isSealed));
+    const cached = overlaps.flatMap(({ inMemory }) => inMemory.filter(isSealed));
     const stored = [
       ...(files === undefined ? [] : [files]),
       ...(cached.length === 0 ? [] : [this.#hot(cached, held)]),
@@ -205,8 +205,8 @@ class RelationBuilder {
 /** Returns the oldest generation of each overlap, then the second oldest of each, and so on. */
 function generationsByAge(overlaps: readonly Overlap[]): readonly (readonly TileSnapshot[])[] {
   const byAge: TileSnapshot[][] = [];
-  for (const { hot } of overlaps) {
-    for (const [age, snapshot] of hot.filter((source) => !isSealed(source)).entries()) {
+  for (const { inMemory } of overlaps) {
+    for (const [age, snapshot] of inMemory.filter((source) => !isSealed(source)).entries()) {
       byAge[age] ??= [];
       byAge[age].push(snapshot);
     }
@@ -222,7 +222,7 @@ function distinctMeasures(held: readonly ColumnContent[]): readonly ColumnConten
   return [...byName.values()];
 }
 
-function isSealed({ object, isLookedUp }: Overlap['hot'][number]): boolean {
+function isSealed({ object, isLookedUp }: Overlap['inMemory'][number]): boolean {
   return object !== undefined || isLookedUp === true;
 }
 

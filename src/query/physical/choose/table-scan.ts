@@ -4,6 +4,7 @@ import { assertDefined } from '../../../base/assert.ts';
 import type { FastPaths } from '../../../base/fast-paths.ts';
 import {
   type Aggregate,
+  type AggregateMode,
   aggregateOf,
   type ScanKernel,
   type Split,
@@ -16,12 +17,12 @@ import type { ScanCaches } from './scan-caches.ts';
 import type { Resources } from './statistics.ts';
 export interface TableScan {
   readonly scanned: ScannedTable;
-  readonly deps: Resources;
+  readonly resources: Resources;
   readonly textBytesMax: number;
   readonly engineBytesMax: number | undefined;
   readonly thresholds: Thresholds;
   readonly fastPaths: FastPaths;
-  readonly described: ScanSplits;
+  readonly splitter: ScanSplits;
   readonly caches: ScanCaches;
 }
 
@@ -29,11 +30,13 @@ export interface KernelScan extends TableScan {
   readonly kernel: ScanKernel;
 }
 
-export function aggregateOver(
+/** Returns the aggregate that runs the kernel of a scan over some of its splits. */
+export function aggregateOver<Mode extends AggregateMode>(
   splits: readonly Split[],
   { scanned, kernel }: KernelScan,
-): Aggregate {
+  mode: Mode,
+): Aggregate<Mode> {
   const { scan: scanId, kernel: planned } = scanned.plan;
   const names = assertDefined(planned, 'a kernel').columns.map(({ id }) => columnName(id));
-  return aggregateOf(kernel, { scanId, names }, splits);
+  return aggregateOf(kernel, { scanId, names, mode }, splits);
 }

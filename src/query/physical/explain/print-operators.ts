@@ -11,8 +11,7 @@
 
 import { sumOf } from '../../../base/numbers/arithmetic.ts';
 import {
-  type Aggregate,
-  isInMemory,
+  type AggregateMode,
   passesAll,
   type Reading,
   type Scan,
@@ -43,10 +42,10 @@ export function withMeters(plan: PhysicalPlan): PhysicalPlan {
 
 /** With `readings`, each line ends with the rows, bytes and own time of its operator. */
 export function printOperators(root: Operator, readings?: readonly Reading[]): readonly string[] {
-  const linesOf = (operator: Operator, parent?: Operator): readonly string[] => {
+  const linesOf = (operator: Operator): readonly string[] => {
     const figures = readings ? `  (${figuresOf(operator, readings)})` : '';
-    const inputs = shownInputs(operator).flatMap((input) => linesOf(input, operator));
-    return [describe(operator, parent) + figures, ...inputs.map((line) => `  ${line}`)];
+    const inputs = shownInputs(operator).flatMap((input) => linesOf(input));
+    return [describe(operator) + figures, ...inputs.map((line) => `  ${line}`)];
   };
   return linesOf(root);
 }
@@ -54,10 +53,11 @@ export function printOperators(root: Operator, readings?: readonly Reading[]): r
 function shownInputs(operator: Operator): readonly Operator[] {
   if (operator.kind === 'exchange') {
     const { fragments } = operator;
-    if ('share' in fragments[0]!) return [fragments[0]];
     const all = fragments.flatMap(scansIn);
-    const splitsOf = (id: number) =>
-      all.flatMap(({ scanId, splits }) => (scanId === id ? splits : []));
+    // Fragments that divide the rows by hashes or by times have splits in common.
+    const splitsOf = (id: number) => [
+      ...new Set(all.flatMap(({ scanId, splits }) => (scanId === id ? splits : []))),
+    ];
     return [withScans(fragments[0]!, (scan) => ({ ...scan, splits: splitsOf(scan.scanId) }))];
   }
   // An aggregate need not read anything itself.
@@ -66,7 +66,7 @@ function shownInputs(operator: Operator): readonly Operator[] {
   return inputsOf(operator).slice(isIdle ? 1 : 0);
 }
 
-function describe(operator: Operator, parent: Operator | undefined): string {
+function describe(operator: Operator): string {
   switch (operator.kind) {
     case 'sql':
       return operator.isLarge ? 'sql on all cores' : 'sql';
@@ -80,7 +80,7 @@ function describe(operator: Operator, parent: Operator | undefined): string {
       return `${order.length > 0 ? 'top' : 'limit'} ${limit}`;
     }
     case 'aggregate':
-      return describeAggregate(operator, parent?.kind === 'exchange');
+      return AGGREGATE_NAMES[operator.mode.kind];
     case 'by-series':
       if (operator.output.kind === 'rows') return 'rows of partitions';
       if (operator.gathered) return 'final aggregate';
@@ -108,14 +108,15 @@ function describe(operator: Operator, parent: Operator | undefined): string {
   }
 }
 
-function describeAggregate(aggregate: Aggregate, isPartial: boolean): string {
-  const { isWhole, gathered, input } = aggregate;
-  if (isWhole && (gathered || isPartial)) return isPartial ? 'aggregate of some hashes' : 'union';
-  if (isPartial) return 'partial aggregate';
-  if (isWhole) return 'aggregate on ordinals';
-  if (gathered !== undefined || !input.splits.every(isInMemory)) return 'final aggregate';
-  return 'aggregate by series';
-}
+const AGGREGATE_NAMES: Readonly<Record<AggregateMode['kind'], string>> = {
+  streaming: 'aggregate by series',
+  final: 'final aggregate',
+  partial: 'partial aggregate',
+  ordinals: 'aggregate on ordinals',
+  share: 'aggregate of some groups',
+  'partial-share': 'partial aggregate on ordinals',
+  union: 'union',
+};
 
 function describeScan({ scanId, splits, filter, top, gathered, streamedRows }: Scan): string {
   const counts = new Map<string, number>();
@@ -135,7 +136,7 @@ function nameOf(split: Split): string | [] {
   if (split.kind === 'overlap') return 'overlap';
   if (split.kind !== 'object') return 'tile';
   if (split.piece !== undefined && split.piece.nth > 0) return [];
-  return split.isWhole ? 'summary' : split.isCached ? 'packed object' : 'file';
+  return split.usesSummary ? 'summary' : split.isCached ? 'packed object' : 'file';
 }
 
 function counted(count: number, name: string): string {

@@ -9,7 +9,7 @@ import { canHold, type TileIndex, type TileObject } from '../../../tiles/api.ts'
 import type { ScanPlan } from '../../plan/api.ts';
 import type { ChosenScan } from '../choose/scan-choices.ts';
 import { BRANCH_STEP, exchangesOf, type PhysicalPlan } from '../physical-plan.ts';
-import { kindsOf } from '../rules/sources.ts';
+import { hotAndSealed } from '../rules/sources.ts';
 /** How much a scan reads, compared with the size of its table. */
 export interface ScanReport {
   readonly plan: ScanPlan;
@@ -54,7 +54,7 @@ export function reportOf(
   physical: PhysicalPlan,
 ): ScanReport {
   const { plan, table, request } = scanned;
-  const { hot, objects } = kindsOf(sources);
+  const { hot, objects } = hotAndSealed(sources);
   const all = index.sizeOf(table.id);
   const sum = (of: 'rows' | 'bytes' | 'series'): number =>
     sumOf(hot, ({ statistics }) => statistics[of]);

@@ -37,7 +37,7 @@ const GROWING: ReadonlySet<KernelAggregate['kind']> = new Set([
 ]);
 
 /** Whether one thread can compute all groups of the kernel, and watch their memory. */
-export function canRunWhole(kernel: ScanKernel, objects: readonly ObjectSplit[]): boolean {
+export function canRunOnOrdinals(kernel: ScanKernel, objects: readonly ObjectSplit[]): boolean {
   const isGrowing = kernel.aggregates.some(
     (each) => GROWING.has(each.kind) && !('isExact' in each),
   );

@@ -198,7 +198,7 @@ function keepsValues(aggregate: ScanKernel['aggregates'][number]): boolean {
  * Returns the size of groups at which each fragment of a tentative scan gives up. `rows` counts all
  * rows that SQL would have to read instead.
  */
-export function blockBytesMax(
+export function statesBytesMaxOf(
   rows: number,
   fragments: number,
   { thresholds, engineBytesMax = Infinity }: ReadingLimits,

@@ -37,11 +37,15 @@ test('counts the values of a key in hot series and in objects, and NULL', async 
   });
   await write(database, rows, 1);
   const [tile] = world.catalog.state.tiles.within(world.table().id);
-  const hot = [world.memory.snapshot(assertDefined(tile?.active, 'a generation'), ALL_TIMES)];
+  const inMemory = [world.memory.snapshot(assertDefined(tile?.active, 'a generation'), ALL_TIMES)];
   const count = (...objects: TileObject[]) =>
-    seriesKeyValues(kernel, { hot, objects, overlaps: [], space: undefined }, world.memory.slabs);
-  const cached = hot.map((each) => ({ ...each, object: objectOf(undefined) }));
-  const sources = { hot: cached, objects: [], overlaps: [], space: undefined };
+    seriesKeyValues(
+      kernel,
+      { inMemory, objects, overlaps: [], space: undefined },
+      world.memory.slabs,
+    );
+  const cached = inMemory.map((each) => ({ ...each, object: objectOf(undefined) }));
+  const sources = { inMemory: cached, objects: [], overlaps: [], space: undefined };
   expect(seriesKeyValues(kernel, sources, world.memory.slabs)).toBe(3);
   expect([count(), count(objectOf(['eu', 'asia'])), count(objectOf(undefined))]).toEqual([
     3,

@@ -7,7 +7,7 @@ import { type Slabs, TileReader } from '../../../memory/api.ts';
 import type { ScanKernel } from '../../../operators/api.ts';
 import type { TileSources } from '../../../scan/api.ts';
 import type { TileObject } from '../../../tiles/api.ts';
-import { hotOf, kindsOf } from './sources.ts';
+import { hotAndSealed, inMemoryOf } from './sources.ts';
 
 type SeriesColumn = Extract<ScanKernel['keys'][number], { kind: 'series' }>['column'];
 
@@ -29,12 +29,12 @@ function countValues(
   { slabs, slicesMax }: { readonly slabs: Slabs; readonly slicesMax: number },
 ): number {
   const id = column.kind === 'dimension' ? column.dimensionId : undefined;
-  const hot = hotOf(sources).filter(({ object }) => !(object && listedIn(object, id)));
+  const hot = inMemoryOf(sources).filter(({ object }) => !(object && listedIn(object, id)));
   if (sumOf(hot, ({ statistics }) => statistics.slices) > slicesMax)
     return Number.POSITIVE_INFINITY;
   const visited = new Set(hot.map(({ object }) => object));
   const values = new Set<string>();
-  for (const object of kindsOf(sources).objects.filter((each) => !visited.has(each))) {
+  for (const object of hotAndSealed(sources).objects.filter((each) => !visited.has(each))) {
     const listed = listedIn(object, id);
     if (listed === undefined || values.size > VALUES_MAX) return Number.POSITIVE_INFINITY;
     for (const value of listed) values.add(value);

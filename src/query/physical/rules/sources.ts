@@ -2,28 +2,30 @@
 import type { MemorySource, Overlap, TileSources } from '../../../scan/api.ts';
 import type { TileObject } from '../../../tiles/api.ts';
 /** Separates generations from objects, whether cached or not. */
-export function kindsOf(sources: TileSources) {
-  const inMemory = hotOf(sources);
+export function hotAndSealed(sources: TileSources) {
+  const inMemory = inMemoryOf(sources);
   return {
     hot: inMemory.filter(({ object }) => object === undefined),
-    objects: [...inMemory.flatMap(({ object = [] }) => object), ...objectsOf(sources)],
+    objects: [...inMemory.flatMap(({ object = [] }) => object), ...uncachedOf(sources)],
   };
 }
 
-export function hotOf({ hot, overlaps }: TileSources): readonly MemorySource[] {
-  return overlaps.length === 0 ? hot : [...hot, ...overlaps.flatMap((overlap) => overlap.hot)];
+export function inMemoryOf({ inMemory, overlaps }: TileSources): readonly MemorySource[] {
+  return overlaps.length === 0
+    ? inMemory
+    : [...inMemory, ...overlaps.flatMap((overlap) => overlap.inMemory)];
 }
 
 /** Returns the objects that are not cached. */
-export function objectsOf({ objects, overlaps }: TileSources): readonly TileObject[] {
+export function uncachedOf({ objects, overlaps }: TileSources): readonly TileObject[] {
   if (overlaps.length === 0) return objects;
   return [...objects, ...overlaps.flatMap((overlap) => overlap.objects)];
 }
 
 /** Removes the given objects, cached or not, from the sources. */
 export function without(sources: TileSources, removed: ReadonlySet<TileObject>): TileSources {
-  const restOf = ({ hot, objects }: Overlap): Overlap => ({
-    hot: hot.filter(({ object }) => object === undefined || !removed.has(object)),
+  const restOf = ({ inMemory, objects }: Overlap): Overlap => ({
+    inMemory: inMemory.filter(({ object }) => object === undefined || !removed.has(object)),
     objects: objects.filter((object) => !removed.has(object)),
   });
   return { ...sources, ...restOf(sources), overlaps: sources.overlaps.map(restOf) };
@@ -37,9 +39,9 @@ export function asFiles(sources: TileSources, cached: readonly TileObject[]): Ti
 
 /** Treats all cached objects as uncached. */
 export function allAsFiles(sources: TileSources): TileSources {
-  const filesOf = ({ hot, objects }: Overlap): Overlap => ({
-    hot: hot.filter(({ object }) => object === undefined),
-    objects: [...hot.flatMap(({ object }) => object ?? []), ...objects],
+  const filesOf = ({ inMemory, objects }: Overlap): Overlap => ({
+    inMemory: inMemory.filter(({ object }) => object === undefined),
+    objects: [...inMemory.flatMap(({ object }) => object ?? []), ...objects],
   });
   return { ...sources, ...filesOf(sources), overlaps: sources.overlaps.map(filesOf) };
 }

@@ -31,8 +31,8 @@ export function summable(
 
 /** Returns the cached objects that take longer to scan than their summaries take to read. */
 export function largeObjects(
-  hot: readonly MemorySource[],
+  inMemory: readonly MemorySource[],
   { summaryRowsMin }: Thresholds,
 ): readonly TileObject[] {
-  return hot.flatMap(({ object }) => (object && object.rows >= summaryRowsMin ? object : []));
+  return inMemory.flatMap(({ object }) => (object && object.rows >= summaryRowsMin ? object : []));
 }

@@ -37,8 +37,8 @@ export function chooseCut<Scan extends SizedScan>(
   if (!largest || !sharingOf(largest.objects, largest.scanned, resources)) return undefined;
   const { scanned, objects } = largest;
   const { broadcastRowsMax } = resources.thresholds;
-  const { hasManyGroups } = resources;
-  const kernel = hasManyGroups ? undefined : scanned.divisibleKernel;
+  const { hasGivenUp } = resources;
+  const kernel = hasGivenUp ? undefined : scanned.divisibleKernel;
   const hasKernel = kernel && (valueKeysOf(kernel).length === 0 || runsKernel(scanned));
   // Searches and kernels with few groups have exchanges of their own.
   const replacesKernel = !!hasKernel && !hasLargeStates(largest, resources);
@@ -62,7 +62,7 @@ export function chooseCut<Scan extends SizedScan>(
   const isSearch =
     byObjects?.reductions.every((kind) => kind === 'filter') &&
     inSql.scans.some(({ filters }) => filters?.rowFilters.some(isSearchOfStrings));
-  const needsMerge = (hasKernel && !replacesKernel) || hasManyGroups;
+  const needsMerge = (hasKernel && !replacesKernel) || hasGivenUp;
   const mergesStates = byObjects?.merge && byObjects.reductions.includes('aggregate');
   const other = isSearch || (needsMerge && !mergesStates) ? undefined : byObjects;
   // A division by a key may read an object several times, so it has to save more than states do.

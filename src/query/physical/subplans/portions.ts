@@ -16,7 +16,7 @@ import type { TileObject } from '../../../tiles/api.ts';
 import type { KeyInterval } from '../../plan/api.ts';
 import { cellsOf, shareWork, sharingOf } from '../choose/shared-objects.ts';
 import type { OpenScan, Resources } from '../choose/statistics.ts';
-import { allAsFiles, hotOf, kindsOf, objectsOf, without } from '../rules/sources.ts';
+import { allAsFiles, hotAndSealed, inMemoryOf, uncachedOf, without } from '../rules/sources.ts';
 import { leadingDimension, type SizedScan } from './choose-cut.ts';
 import { intervalsOf, mayHold, type ObjectKey, shareWithin } from './key-intervals.ts';
 
@@ -44,7 +44,7 @@ export function portionsByObjects(
 ): readonly Portion[] {
   const { scanned, sources } = scan;
   const portionOf = (reader: string | undefined, own: Partial<TileSources>): Portion => {
-    const none = { ...sources, hot: [], objects: [], overlaps: [] };
+    const none = { ...sources, inMemory: [], objects: [], overlaps: [] };
     return { reader, sources: new Map([[scanned.plan.scan, { ...none, ...own }]]) };
   };
   const pieceOf = (objects: readonly TileObject[], overlap?: Overlap) => {
@@ -61,25 +61,25 @@ export function portionsByObjects(
       overlaps: pieces.flatMap(({ overlap }) => overlap ?? []),
     }),
   );
-  const { hot } = sources;
+  const { inMemory } = sources;
   const overlaps = sources.overlaps.filter(({ objects }) => objects.length === 0);
-  return hot.length + overlaps.length > 0
-    ? [...sent, portionOf(undefined, { hot, overlaps })]
+  return inMemory.length + overlaps.length > 0
+    ? [...sent, portionOf(undefined, { inMemory, overlaps })]
     : sent;
 }
 
 /** Describes the sources of a scan as other processes read them. */
 export function dividedScan({ scanned, sources: found }: OpenScan): DividedScan {
   const sources = allAsFiles(found);
-  const hotRows = rowsOf(hotOf(sources).map(({ statistics }) => statistics));
-  return { scanned, sources, objects: objectsOf(sources), hotRows };
+  const hotRows = rowsOf(inMemoryOf(sources).map(({ statistics }) => statistics));
+  return { scanned, sources, objects: uncachedOf(sources), hotRows };
 }
 
 /** What this process has cached or looked up, it reads itself. */
 export function areWorthSending(scans: readonly OpenScan[], resources: Resources): boolean {
-  const hot = scans.flatMap(({ sources }) => kindsOf(sources).hot);
+  const hot = scans.flatMap(({ sources }) => hotAndSealed(sources).hot);
   return (
-    scans.some(({ sources, scanned }) => sharingOf(objectsOf(sources), scanned, resources)) &&
+    scans.some(({ sources, scanned }) => sharingOf(uncachedOf(sources), scanned, resources)) &&
     !scans.some(({ isReplaced, lookups }) => isReplaced || lookups?.groups) &&
     sumOf(hot, ({ statistics }) => statistics.bytes) <= SENT_ROWS_BYTES_MAX
   );
@@ -133,7 +133,7 @@ export function portionsByKey(
         const others = scan.objects.filter((object) => !mayHold(object, key.id, interval));
         const own = without(scan.sources, new Set(others));
         sources.set(scan.scanned.plan.scan, own);
-        for (const object of objectsOf(own)) {
+        for (const object of uncachedOf(own)) {
           const share = shareWithin(object, key, interval);
           shares.set(object.key, share);
           cells += share * cellsOf([object], scan.scanned);

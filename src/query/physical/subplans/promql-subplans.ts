@@ -108,7 +108,7 @@ export function sentSelection(
     choices.open(new ScannedTable(plan, query.lookup, query.nowNanos)),
   );
   const scans = open.map(dividedScan).sort(largestFirst);
-  const local = scans[0] && !given.hasManyGroups ? withThreads(scans[0], given) : undefined;
+  const local = scans[0] && !given.hasGivenUp ? withThreads(scans[0], given) : undefined;
   const resources = local ?? given;
   const keyId = areWorthSending(open, resources) ? keyOf(scans[0]!, plans, resources) : undefined;
   if (keyId === undefined) return undefined;
@@ -126,7 +126,7 @@ export function sentSelection(
     bytesMax: resources.engineBytesMax,
     waitingBytesMax: resources.thresholds.waitingSampleBytesMax,
   };
-  const { groupsBytesMax } = resources.sharing!;
+  const { groupsBytesMax: sentBytesMax } = resources.sharing!;
   const keyIn = (scan: SizedScan) => ({ id: idIn(scan), sample });
   const portions = portionsByKey(scans, keyIn, resources, 'streamed');
   const subplans = portions.map((portion): Subtree => {
@@ -140,7 +140,7 @@ export function sentSelection(
       return { kind: 'scan', scanId, splits, filter: { ...NO_FILTER, seriesFilters }, columns: [] };
     });
     const reader = local ? undefined : portion.reader;
-    return { kind: 'subplan', program: { task }, inputs, groupsBytesMax, reader };
+    return { kind: 'subplan', program: { task }, inputs, sentBytesMax, reader };
   });
   query.fastPaths.recordUse('subplans');
   const { scan: scanId } = plans[0]!.plan;

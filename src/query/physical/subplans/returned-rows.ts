@@ -55,9 +55,9 @@ export function mergedRows(
   const piece = { relation: merge.part, outputs: merge.columns, lastColumn: merge.lastColumn };
   const sql = sqlOverRows(piece, { union, columns, others: [] }, choosing);
   if (sql === undefined || readers.length === 0) return undefined;
-  const { groupsBytesMax } = sharing!;
+  const { groupsBytesMax: sentBytesMax } = sharing!;
   const program = { text: sql.text };
-  const fragments = [{ kind: 'subplan', program, inputs: [union], groupsBytesMax }] as const;
+  const fragments = [{ kind: 'subplan', program, inputs: [union], sentBytesMax }] as const;
   const merging = { readers, bytesMin: thresholds.mergedBytesMin };
   const gathered = [{ kind: 'exchange', to: 'processes', fragments, merging }] as const;
   return { ...unionOf(merge.columns, scanId, []), gathered };

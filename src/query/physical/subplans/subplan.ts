@@ -52,13 +52,13 @@ export function subplanOf(portion: Portion, whole: CutQuery): Subplan | undefine
   const root = sqlOver({ aggregates, promql: [] }, query, choices, resources)?.root;
   if (root?.kind !== 'sql' || typeof root.text === 'string') return undefined;
   const inputs = root.inputs.filter(isFragment);
-  const { groupsBytesMax } = resources.sharing!;
+  const { groupsBytesMax: sentBytesMax } = resources.sharing!;
   const program = { text: root.text };
   const files = unload && {
     handover: { table: tables[0]!.table.id, id: unload.id },
     plan: { types: outputs.map(({ type }) => type), files: unload.files },
   };
-  return withScans({ kind: 'subplan', program, inputs, files, groupsBytesMax }, (scan, parent) => {
+  return withScans({ kind: 'subplan', program, inputs, files, sentBytesMax }, (scan, parent) => {
     const own = scanOf(scan.scanId % BRANCH_STEP);
     const splits = sentSplits(scan.splits, own, portion, keyIdOf(cut, own.scanned));
     const readsColumns =
@@ -66,7 +66,7 @@ export function subplanOf(portion: Portion, whole: CutQuery): Subplan | undefine
       !readsBySeries(kernelOf(parent)) &&
       query.fastPaths.allows('column_cache');
     const cached = (split: Split): Split =>
-      split.kind === 'object' && !split.isWhole && subplan.shareOf(split.file.key) === 1
+      split.kind === 'object' && !split.usesSummary && subplan.shareOf(split.file.key) === 1
         ? { ...split, cache: 'columns' }
         : split;
     return { ...scan, splits: readsColumns ? splits.map(cached) : splits };

@@ -28,6 +28,7 @@ import { type Filters, RowReader, readFilters } from '../kernel-filter.ts';
 import { belongsToSeries, complete, KernelInput } from '../kernel-input.ts';
 import type { PlanContext } from '../plan-context.ts';
 import { sourcesOf } from '../predicate.ts';
+import { keyTextOf } from '../typed-keys.ts';
 
 export interface FilteredScan {
   readonly scan: Scan;
@@ -58,12 +59,6 @@ export function isStored({ type }: Column): boolean {
 /** Returns how operators address a column of the table that stands for them. */
 export function addressOf({ kind, name, type }: ColumnRef): KernelColumn {
   return kind === 'time' ? { kind } : orderedColumn(Number(name), type.kind as StoredType);
-}
-
-/** Returns the text of a key that has another type. Equal values have the same text. */
-export function keyTextOf(expression: Expression): Expression {
-  const isKey = expression.kind === 'cast' && expression.isKey && expression.type.kind !== 'double';
-  return isKey ? expression.value : expression;
 }
 
 export class OrderedRows {
@@ -130,10 +125,15 @@ export class OrderedRows {
     return filters && this.below({ tree: { kind: 'select', input: tree, filters } });
   }
 
-  operand(expression: Expression, mayFail = true): Operand | undefined {
+  /**
+   * Returns undefined if only SQL can evaluate the expression. An `infallible` operand is evaluated
+   * for more rows than SQL would, so it must not be able to fail. For `summand`, see ValueReader.
+   */
+  operand(expression: Expression, as: 'exact' | 'infallible' | 'summand'): Operand | undefined {
+    const reader = new RowReader(this.#input, this.context, as !== 'infallible');
     const operand =
       this.#input.sourceOf(expression) ??
-      new RowReader(this.#input, this.context, mayFail).computed(expression);
+      (as === 'summand' ? reader.summand(expression) : reader.computed(expression));
     return operand && mapOperand(operand, addressOf);
   }
 

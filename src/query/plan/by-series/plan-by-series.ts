@@ -19,7 +19,6 @@ import { directResult } from '../direct.ts';
 import { dividedGrouping } from '../divided-grouping.ts';
 import { groupingOf, kernelOf } from '../kernel-rule.ts';
 import type { NewColumn } from '../new-expressions.ts';
-import { ctesUsedOnce } from '../pipelines.ts';
 import type { PlanContext } from '../plan-context.ts';
 import { type QueryPlan, rewritten } from '../plan-query.ts';
 import { columnName } from '../scan-plan.ts';
@@ -28,7 +27,7 @@ import { OrderedReader } from './read-ordered.ts';
 
 export interface PlannedBySeries {
   readonly tree: Ordered<FilteredScan>;
-  readonly output: SeriesRows | Omit<SeriesGroups, 'blockBytesMax'>;
+  readonly output: SeriesRows | Omit<SeriesGroups, 'statesBytesMax'>;
 }
 
 /** Returns whether the operators are going to run. If not, smaller parts of them are offered. */
@@ -37,7 +36,7 @@ type Accept = (planned: PlannedBySeries) => boolean;
 /** The result has `direct` if it needs no SQL any more. */
 export function planBySeries(plan: QueryPlan, context: PlanContext, accept: Accept): QueryPlan {
   if (!isOrdered(plan.relation)) return plan;
-  const reader = new OrderedReader(context, ctesUsedOnce(plan.relation));
+  const reader = new OrderedReader(context);
   const kernels = new Map<ScanId, ChosenKernel>();
   const rest = rewritten(plan, (root, newColumn) =>
     new Replacer({ reader, accept, newColumn, kernels }).replace(root),
@@ -72,20 +71,10 @@ class Replacer {
   }
 
   readonly replace = (relation: Relation): Relation => {
-    if (relation.kind === 'with') return this.#with(relation);
     const grouping = groupingOf(relation);
     const rows = this.#options.reader.read(grouping?.input ?? relation);
     return (rows && this.#replacement(rows, grouping)) ?? mapInputs(relation, this.replace, kept);
   };
-
-  /** The uses come first, because they may inline a CTE, which is then left for trim() to drop. */
-  #with(relation: RelationOf<'with'>): Relation {
-    const input = this.replace(relation.input);
-    const ctes = relation.ctes
-      .toReversed()
-      .map((cte) => ({ ...cte, relation: this.replace(cte.relation) }));
-    return { ...relation, input, ctes: ctes.toReversed() };
-  }
 
   #replacement(rows: OrderedRows, grouping: RelationOf<'aggregate'> | undefined) {
     const { accept, newColumn, kernels } = this.#options;

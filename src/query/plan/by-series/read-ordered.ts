@@ -4,12 +4,12 @@
  */
 import { noOtherFields } from '../../../base/fast-paths.ts';
 import { anyWithin, subqueryOf } from '../../analyse/tree.ts';
-import type { Cte, CteId, Expression, Relation, RelationOf } from '../../analyse/typed.ts';
+import type { Expression, Relation, RelationOf } from '../../analyse/typed.ts';
 import { complete } from '../kernel-input.ts';
-import { inlined } from '../pipelines.ts';
 import type { PlanContext } from '../plan-context.ts';
 import { conjunctsOf } from '../predicate.ts';
-import { isStored, keyTextOf, OrderedRows } from './ordered-rows.ts';
+import { keyTextOf } from '../typed-keys.ts';
+import { isStored, OrderedRows } from './ordered-rows.ts';
 import { windowFunctionOf } from './window-calls.ts';
 
 /** They are undefined above the topmost operator. */
@@ -17,12 +17,9 @@ type Keys = readonly Expression[] | undefined;
 
 export class OrderedReader {
   readonly #context: PlanContext;
-  readonly #ctes: ReadonlyMap<CteId, Cte>;
 
-  /** The given CTEs are inlined. */
-  constructor(context: PlanContext, ctes: ReadonlyMap<CteId, Cte>) {
+  constructor(context: PlanContext) {
     this.#context = context;
-    this.#ctes = ctes;
   }
 
   /** Returns undefined if SQL has to compute some of the relation's rows. */
@@ -33,10 +30,6 @@ export class OrderedReader {
         // The scan of a kernel has no columns.
         const isPlain = ids?.length === keys?.length && relation.columns.length > 0;
         return ids && isPlain ? OrderedRows.of(relation, ids, this.#context) : undefined;
-      }
-      case 'cte-scan': {
-        const body = inlined(relation, this.#ctes.get(relation.cte));
-        return body && this.read(body, keys);
       }
       case 'project':
         return this.read(relation.input, keys);
@@ -99,7 +92,7 @@ export class OrderedReader {
       (key) => equalities.find(({ operands }) => left.keyOf(operands[0]!) === key)!,
     );
     if (new Set(matched).size < equalities.length) return undefined;
-    const ties = tieBreakOf(rightSide);
+    const ties = tieBreakOf(rightSide, equalities.length + 1, operator);
     const right = this.read(
       ties?.input ?? rightSide,
       matched.map(({ operands }) => operands[1]!),
@@ -120,13 +113,18 @@ export class OrderedReader {
 }
 
 /**
- * Recognises the filter with which the analyser leaves one appended row of each time on the right
- * side of an ASOF join. A filter that the statement itself contains is below a projection.
+ * Recognises the filter that leaves one of the appended rows with equal keys and times on the right
+ * side of an ASOF join: `row_number() OVER (PARTITION BY keys, time ORDER BY arrival) = 1`. The
+ * analyser and the normalization add it. A window of the statement itself is below a projection.
  */
-function tieBreakOf(right: Relation) {
+function tieBreakOf(right: Relation, keys: number, operator: string) {
   if (right.kind !== 'filter' || right.input.kind !== 'window') return undefined;
   const { input, calls } = right.input;
-  return { input, arrival: calls[0]!.orderBy[0]!.expression };
+  const { partitionBy, orderBy } = calls[0]!;
+  const isNearestFirst = orderBy[0]?.descending === operator.startsWith('>');
+  return isNearestFirst && partitionBy.length === keys
+    ? { input, arrival: orderBy[0]!.expression }
+    : undefined;
 }
 
 /** Whether the expression is known to be NULL if all columns are. */

@@ -1,13 +1,18 @@
 /** Converts window calls in order of time. They are matched by signature, like those of kernels. */
 import { noOtherFields } from '../../../base/fast-paths.ts';
-import { columnTypeOf, type WindowFrame, type WindowFunction } from '../../../operators/api.ts';
+import {
+  columnTypeOf,
+  type Operand,
+  type WindowFrame,
+  type WindowFunction,
+} from '../../../operators/api.ts';
 import { literal } from '../../analyse/build.ts';
 import type { Expression, FrameBound, WindowCall } from '../../analyse/typed.ts';
 import { BIGINT } from '../../analyse/types.ts';
 import { foldToNanos } from '../fold.ts';
 import type { OrderedRows } from './ordered-rows.ts';
 
-type Kind = Exclude<WindowFunction['kind'], 'shift'> | 'lag' | 'lead';
+type Kind = Exclude<WindowFunction['kind'], 'shift'> | 'lag' | 'lead' | 'count-if';
 
 const FUNCTIONS = new Map<string, Kind>([
   ['row_number() -> bigint', 'row_number'],
@@ -23,9 +28,18 @@ const FUNCTIONS = new Map<string, Kind>([
   ['last_value<T>(T) -> T', 'last'],
   ['count() -> bigint', 'count'],
   ['count<T>(T) -> bigint', 'count'],
+  ['count_if(boolean) -> bigint', 'count-if'],
   ['sum(bigint) -> bigint', 'sum'],
   ['sum(double) -> double', 'sum'],
   ['avg(double) -> double', 'avg'],
+  ['stddev(double) -> double', 'stddev_samp'],
+  ['stddev_samp(double) -> double', 'stddev_samp'],
+  ['stddev_pop(double) -> double', 'stddev_pop'],
+  ['variance(double) -> double', 'var_samp'],
+  ['var_samp(double) -> double', 'var_samp'],
+  ['var_pop(double) -> double', 'var_pop'],
+  ['skewness(double) -> double', 'skewness'],
+  ['kurtosis(double) -> double', 'kurtosis'],
   ['min<T orderable>(T) -> T', 'min'],
   ['max<T orderable>(T) -> T', 'max'],
 ]);
@@ -40,17 +54,17 @@ export function windowFunctionOf(call: WindowCall, rows: OrderedRows): WindowFun
   const { column: _column, partitionBy: _keys, orderBy, frame: _frame, ...rest } = over;
   noOtherFields(rest);
   const kind = FUNCTIONS.get((overload.unsorted ?? overload).id);
-  if (kind === undefined || distinct || filter || !isByTime(call, kind, rows)) return undefined;
+  if (kind === undefined || distinct || !isByTime(call, kind, rows)) return undefined;
   // Such a call sorts its frame by the time and by its last argument, as a partition already is.
   if (overload.unsorted && !rows.isArrival(args.at(-1)!)) return undefined;
   const isFromEnd = orderBy[0]?.descending === true;
   if (kind === 'row_number' || kind === 'rank' || kind === 'dense_rank') return { kind, isFromEnd };
   const [value, offset = ONE, fallback] = args;
-  const column = value ? rows.operand(value) : ({ kind: 'time' } as const);
+  const column = argumentOf(kind, value, filter, rows);
   if (column === undefined) return undefined;
   if (kind === 'lag' || kind === 'lead') {
     const distance = distanceOf(offset, rows);
-    const otherwise = fallback && rows.operand(fallback, false);
+    const otherwise = fallback && rows.operand(fallback, 'infallible');
     if (distance === undefined || (fallback && !otherwise)) return undefined;
     const shift = Number((kind === 'lag') === isFromEnd ? distance : -distance);
     return { kind: 'shift', column, rows: shift, skipsNulls, otherwise };
@@ -60,8 +74,27 @@ export function windowFunctionOf(call: WindowCall, rows: OrderedRows): WindowFun
     const edge = (kind === 'first') === isFromEnd ? 'last' : 'first';
     return frame && { kind: edge, column, frame, skipsNulls };
   }
+  if (kind === 'count-if') return frame && { kind: 'count', column, frame };
   const isNumber = ['double', 'bigint'].includes(columnTypeOf(column));
   return frame && (isNumber || kind === 'count') ? { kind, column, frame } : undefined;
+}
+
+/** Aggregates skip NULLs, so the rows that a condition excludes get NULL as their argument. */
+function argumentOf(
+  kind: Kind,
+  value: Expression | undefined,
+  filter: Expression | undefined,
+  rows: OrderedRows,
+): Operand | undefined {
+  const counted = kind === 'count-if' && value ? where(value, ONE) : value;
+  const argument = filter ? where(filter, counted ?? ONE) : counted;
+  if (argument === undefined) return { kind: 'time' };
+  return rows.operand(argument, /sum|avg|stddev|var/.test(kind) ? 'summand' : 'exact');
+}
+
+function where(when: Expression, result: Expression): Expression {
+  const { type } = result;
+  return { kind: 'case', type, branches: [{ when, result }], otherwise: literal(null, type) };
 }
 
 /** Whether the order is that of the partitions or its reverse, or does not matter. */

@@ -31,7 +31,6 @@ import type {
 import { BOOLEAN, physicalType } from '../../analyse/types.ts';
 import { KernelInput } from '../kernel-input.ts';
 import { columnOf, operationOf } from '../new-expressions.ts';
-import { withInlinedCtes } from '../pipelines.ts';
 import type { PlanContext } from '../plan-context.ts';
 import { type QueryPlan, sqlPlan, undecidedCondition } from '../plan-query.ts';
 import { scansOf } from '../scan-plan.ts';
@@ -86,7 +85,7 @@ export function cutsOf(
   id: ScanId,
   isSmall: IsSmall,
 ): readonly Cut[] {
-  const path = pathFrom(id, withInlinedCtes(sqlPlan(plan, context).relation));
+  const path = pathFrom(id, sqlPlan(plan, context).relation);
   const [scan] = path;
   if (scan?.kind !== 'scan' || endsEarly(path)) return [];
   const query = { plan, context, path, scan, isSmall, writesFiles: context.unload !== undefined };

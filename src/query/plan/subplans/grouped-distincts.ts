@@ -7,9 +7,9 @@
  */
 import { structuralKey } from '../../analyse/structural-key.ts';
 import type { AggregateCall, Relation } from '../../analyse/typed.ts';
-import { extended, secondPhase } from '../divided-grouping.ts';
+import { secondPhase } from '../divided-grouping.ts';
 import { complete } from '../kernel-input.ts';
-import { columnOf, type NewColumn } from '../new-expressions.ts';
+import { columnOf, extended, type NewColumn } from '../new-expressions.ts';
 import { dividerOfRows } from './phases.ts';
 
 /** Returns undefined unless it is a grouping whose distinct values are all of one expression. */

@@ -1,9 +1,9 @@
 /** Splits a grouping, DISTINCT or a limited sort into a phase for each part, and a final one. */
 import type { Relation } from '../../analyse/typed.ts';
 import { AggregateDivider } from '../aggregate-divider.ts';
-import { extended, secondPhase } from '../divided-grouping.ts';
+import { secondPhase } from '../divided-grouping.ts';
 import { complete } from '../kernel-input.ts';
-import type { NewColumn } from '../new-expressions.ts';
+import { extended, type NewColumn } from '../new-expressions.ts';
 
 /** Returns what each part computes of the relation, and what then combines their `rows`. */
 export function phasesOf(

@@ -17,9 +17,9 @@ import type {
   ScanColumn,
   ScanId,
 } from '../../analyse/typed.ts';
-import { keyTextOf } from '../by-series/ordered-rows.ts';
 import { conjunctsOf } from '../predicate.ts';
 import { scansOf } from '../scan-plan.ts';
+import { keyTextOf } from '../typed-keys.ts';
 
 export interface Spread {
   readonly relation: Relation;

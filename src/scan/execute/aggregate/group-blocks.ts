@@ -1,11 +1,15 @@
 /**
- * Aggregates the tiles and objects of a scan into blocks of partial groups.
+ * Turns the splits of an aggregate into blocks of partial groups, which the caller merges or sends
+ * on. A block has the keys and the unfinished states of some groups, and several blocks may have
+ * the same group.
  *
- * An object can always be read without SQL:
+ * Each split is read in the cheapest way that gives the same result:
  *
- *     its summary suffices ─────────────────► the summary's cells
- *     it does not, or rows are requested ─┬─► the cached rows, if they are in memory
- *                                         └─► its cached columns, or its file
+ *     rows in memory                          by a kernel that goes from series to series
+ *     an object whose summary suffices        from that summary, without reading a row
+ *     an object with rows in several          decoded into a tile and deduplicated, and then like
+ *       versions, or for a time series        rows in memory
+ *     any other object                        in vectors, from its cached columns or from its file
  */
 
 import {
@@ -16,10 +20,12 @@ import {
 import {
   type Aggregate,
   isInMemory,
+  kernelOf,
   type ObjectSplit,
   type OverlapSplit,
   readsBySeries,
   requestedSeriesFilters,
+  rowsOf,
   type ScanKernel,
 } from '../../../operators/api.ts';
 import type { PartialGroups } from '../../kernel/groups/partial-groups.ts';
@@ -33,19 +39,33 @@ import { scanObject } from '../../read/object-scan.ts';
 import type { ReadContext, ReadingThread } from '../../read/read-context.ts';
 import { filesOf } from '../../read/read-context.ts';
 import { ordinalsFor } from '../../read/scan-ordinals.ts';
-import { timed } from '../meters.ts';
+import { contextOf, type RunContext, timed } from '../meters.ts';
 import { readObjectTiles } from '../object-tiles.ts';
+import { openRows } from '../open-tiles.ts';
 
 /** An aggregate whose splits in memory have been opened. */
 export interface OpenAggregate {
   readonly aggregate: Aggregate;
   readonly kernel: ScanKernel;
   readonly tiles: readonly OpenTile[];
+  /** The number of rows in these tiles. */
+  readonly tileRows: number;
   readonly thread: ReadingThread;
   readonly reading: ReadContext;
 }
 
-/** A block is valid only during the call. It returns false to stop the reading. */
+export async function openAggregate(
+  aggregate: Aggregate,
+  thread: ReadingThread,
+  context: RunContext,
+): Promise<OpenAggregate> {
+  const reading = contextOf(aggregate.input, context);
+  const tiles = await openRows(aggregate.input.splits, thread, reading);
+  const tileRows = rowsOf(tiles.map(({ reader }) => reader.descriptor.statistics));
+  return { aggregate, kernel: kernelOf(aggregate), tiles, tileRows, thread, reading };
+}
+
+/** Receives each block, which is valid only during the call. It returns false to stop the reading. */
 export type BlockUser = (block: PartialGroups) => boolean;
 
 /**
@@ -59,7 +79,7 @@ export async function readGroupBlocks(open: OpenAggregate, use: BlockUser): Prom
   let cells = 0;
   for (const split of aggregate.input.splits) {
     if ((split.kind !== 'object' && split.kind !== 'overlap') || isInMemory(split)) continue;
-    const summed = split.kind === 'object' && split.isWhole && (await summedBlock(split, open));
+    const summed = split.kind === 'object' && split.usesSummary && (await summedBlock(split, open));
     if (summed) {
       if (!use(summed)) return false;
       cells += summed.groups;
@@ -93,6 +113,7 @@ function summedBlock(
   );
 }
 
+/** Decodes an object, or the sources of an overlap, into tiles, and aggregates those. */
 function seriesBlocks(
   split: ObjectSplit | OverlapSplit,
   open: OpenAggregate,
@@ -100,7 +121,9 @@ function seriesBlocks(
 ): Promise<boolean> {
   const { aggregate, kernel, thread, reading } = open;
   // Only an aggregate that may give up gets objects with any number of series.
-  const seriesMax = aggregate.blockBytesMax === undefined ? undefined : EXTRACTED_SERIES_MAX;
+  const mayGiveUp =
+    aggregate.mode.kind === 'partial' && aggregate.mode.statesBytesMax !== undefined;
+  const seriesMax = mayGiveUp ? EXTRACTED_SERIES_MAX : undefined;
   const options = { thread, reading, seriesFilters: kernel.seriesFilters, seriesMax };
   return readObjectTiles(split, options, ({ tiles, drop }) =>
     tileBlocks({ ...open, tiles }, use).finally(drop),
@@ -123,6 +146,7 @@ async function tileBlocks(
   }
 }
 
+/** Aggregates objects row group by row group. A new block begins whenever one is full. */
 async function vectorBlocks(
   objects: readonly ObjectSplit[],
   { kernel, thread, reading }: OpenAggregate,

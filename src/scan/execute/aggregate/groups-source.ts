@@ -42,7 +42,7 @@ export class GroupsSource implements ScanSource {
 
   /** The number of groups, or undefined if it is not known yet. */
   get rowsKnown(): number | undefined {
-    return this.#first.isWhole ? this.#first.slots.count : undefined;
+    return this.#first.isOnlyBlock ? this.#first.slots.count : undefined;
   }
 
   /** Rows of blocks after the first one are not counted, as they are read with the result. */
@@ -52,7 +52,7 @@ export class GroupsSource implements ScanSource {
 
   open(projected: readonly number[]): ScanCursor {
     // A result that is one block can be read by any number of cursors.
-    const blocks = this.#first.isWhole || !this.#isFirstTaken ? this.#first : this.#again();
+    const blocks = this.#first.isOnlyBlock || !this.#isFirstTaken ? this.#first : this.#again();
     this.#isFirstTaken = true;
     let slot = 0;
     return {
@@ -63,6 +63,8 @@ export class GroupsSource implements ScanSource {
         }
         const from = slot;
         slot = Math.min(from + rowsMax, blocks.slots.count);
+        for (const ordinal of projected)
+          slot = blocks.columns[ordinal]?.writtenUntil?.(from, slot) ?? slot;
         for (const [at, ordinal] of projected.entries()) {
           const column = assertDefined(blocks.columns[ordinal], 'a column');
           column.write(assertDefined(out[at], 'a column to fill'), from, slot);

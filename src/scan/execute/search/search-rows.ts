@@ -56,7 +56,7 @@ export async function searchRows(
     return { generation: found.generation, statistics: found.statistics, found };
   });
   if (reading.meter) reading.meter.rows += rows.rows + rowsOf(left.map((each) => each.statistics));
-  return { groups: rows.blocks, tiles };
+  return { blocks: rows.blocks, tiles };
 }
 
 /** Opens a scan whose splits are all in memory, without the rows beyond its limit. */

@@ -5,55 +5,44 @@
  */
 import { grownInts } from '../../../base/collections/group-table.ts';
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
-import type { Operand, Share } from '../../../operators/api.ts';
+import type { Operand } from '../../../operators/api.ts';
 import { ColumnView } from '../rows/column-view.ts';
 import type { VectorRows } from '../rows/open-tile.ts';
 import { NO_DICTIONARY, NO_INTS } from '../rows/vector.ts';
 import type { TextOrdinals } from '../texts/text-ordinals.ts';
 import { NULL_NUMBER } from './key-values.ts';
 
-/** An entry is 0 if its code is new, this if another thread has its string, or its slot plus 2. */
-const FOREIGN = 1;
-const FIRST_SLOT = 2;
 /** Translating one code by itself takes as long as translating this many in a row. */
 const CODES_PER_MISS = 32;
 
 export class CodeSlots {
-  /** The result of narrow(), by position. */
+  /** The result of lookUp(), by position. */
   readonly slots = new Int32Array(CHUNK_ROWS_MAX);
-  readonly #order = new Int32Array(CHUNK_ROWS_MAX);
+  readonly #missed = new Int32Array(CHUNK_ROWS_MAX);
   readonly #view: ColumnView;
   readonly #ordinals: TextOrdinals;
-  readonly #share: Share;
   readonly #slotOf: (ordinal: number) => number;
   #dictionary = NO_DICTIONARY;
+  /** For each code of the dictionary, one more than its slot, or 0 if that is not known yet. */
   #entries = NO_INTS;
   /** The entries of earlier sources, by ordinal plus 1. */
   #known = NO_INTS;
   /** After this many further new codes, all those with known strings are translated at once. */
   #missesLeft = 0;
 
-  constructor(
-    column: Operand,
-    ordinals: TextOrdinals,
-    share: Share,
-    slotOf: (ordinal: number) => number,
-  ) {
+  constructor(column: Operand, ordinals: TextOrdinals, slotOf: (ordinal: number) => number) {
     this.#view = new ColumnView(column);
     this.#ordinals = ordinals;
-    this.#share = share;
     this.#slotOf = slotOf;
   }
 
-  /** Keeps the rows of this thread's share. All rows of a source must come one after another. */
-  narrow(rows: VectorRows): boolean {
+  /** Finds the slot of each row. All rows of a source must come one after another. */
+  lookUp(rows: VectorRows): void {
     const view = this.#view;
     view.bind(rows);
     if (!view.isAbsent) this.#enter(rows);
     if (view.isAbsent || view.valid !== undefined) this.#lookUpWithNulls(rows);
-    else if (!this.#lookUp(rows)) this.#translateNew(rows);
-    if (this.#share.of > 1) this.#dropForeign(rows);
-    return rows.from < rows.until;
+    else if (!this.#lookUpKnown(rows)) this.#translateNew(rows);
   }
 
   #enter({ source }: VectorRows): void {
@@ -66,15 +55,15 @@ export class CodeSlots {
   }
 
   /** Returns false if a code is new. Without a branch, several cache misses can overlap. */
-  #lookUp({ order, from, until }: VectorRows): boolean {
+  #lookUpKnown({ order, from, until }: VectorRows): boolean {
     const { ints, base } = this.#view;
     const { slots } = this;
     const entries = this.#entries;
     let signs = 0;
     for (let at = from; at < until; at++) {
-      const entry = entries[ints[(base + order[at]!) | 0]!]!;
-      slots[at] = entry - FIRST_SLOT;
-      signs |= entry - FOREIGN;
+      const slot = entries[ints[(base + order[at]!) | 0]!]! - 1;
+      slots[at] = slot;
+      signs |= slot;
     }
     return signs >= 0;
   }
@@ -82,11 +71,11 @@ export class CodeSlots {
   #translateNew({ order, from, until }: VectorRows): void {
     const { ints, base } = this.#view;
     const { slots } = this;
-    const positions = this.#order;
+    const positions = this.#missed;
     let count = 0;
     for (let at = from; at < until; at++) {
       positions[count] = at;
-      count = (count + ((slots[at]! + FOREIGN) >>> 31)) | 0;
+      count = (count + (slots[at]! >>> 31)) | 0;
     }
     for (let nth = 0; nth < count; nth++)
       slots[positions[nth]!] = this.#slotOfCode(ints[base + order[positions[nth]!]!]!);
@@ -97,7 +86,7 @@ export class CodeSlots {
     let ofNull: number | undefined;
     for (let at = from; at < until; at++) {
       if (isAbsent || valid![at] === 0) {
-        ofNull ??= this.#entryOf(NULL_NUMBER) - FIRST_SLOT;
+        ofNull ??= this.#slotOf(NULL_NUMBER);
         this.slots[at] = ofNull;
       } else this.slots[at] = this.#slotOfCode(ints[base + order[at]!]!);
     }
@@ -105,7 +94,7 @@ export class CodeSlots {
 
   #slotOfCode(code: number): number {
     this.#entries[code] ||= this.#translate(code);
-    return this.#entries[code] - FIRST_SLOT;
+    return this.#entries[code] - 1;
   }
 
   #translate(code: number): number {
@@ -113,7 +102,7 @@ export class CodeSlots {
     const length = this.#ordinals.table.count + 2;
     if (this.#known.length < length) this.#known = grownInts(this.#known, 2 * length);
     if (--this.#missesLeft === 0) this.#translateKnown();
-    this.#known[ordinal + 1] ||= this.#entryOf(ordinal);
+    this.#known[ordinal + 1] ||= 1 + this.#slotOf(ordinal);
     return this.#known[ordinal + 1]!;
   }
 
@@ -123,25 +112,5 @@ export class CodeSlots {
     const known = this.#known;
     for (let code = Math.min(mapping.length, entries.length) - 1; code >= 0; code--)
       entries[code] = known[mapping[code]!]!;
-  }
-
-  #entryOf(ordinal: number): number {
-    const { nth, of } = this.#share;
-    if (of > 1 && (this.#ordinals.table.hashByteOf(ordinal) * of) >> 8 !== nth) return FOREIGN;
-    return FIRST_SLOT + this.#slotOf(ordinal);
-  }
-
-  #dropForeign(rows: VectorRows): void {
-    const { order, from, until } = rows;
-    const { slots } = this;
-    const kept = this.#order;
-    let count = 0;
-    for (let at = from; at < until; at++) {
-      const slot = slots[at]!;
-      slots[count] = slot;
-      kept[count] = order[at]!;
-      count = (count + 1 + (slot >> 31)) | 0;
-    }
-    rows.select(kept, 0, count);
   }
 }

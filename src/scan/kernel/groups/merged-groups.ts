@@ -25,7 +25,7 @@ import {
 export class MergedGroups implements GroupBlocks {
   readonly columns: readonly ResultColumn[];
   readonly slots: GroupTable;
-  readonly isWhole = true;
+  readonly isOnlyBlock = true;
   rowsRead = 0;
   readonly #kernel: ScanKernel;
   readonly #states: AggregateStates;

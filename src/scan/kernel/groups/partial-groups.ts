@@ -106,7 +106,7 @@ export interface GroupBlocks {
   /** The number of groups in the current block. */
   readonly slots: { readonly count: number };
   /** Whether the current block is the only one. */
-  readonly isWhole: boolean;
+  readonly isOnlyBlock: boolean;
   /** The estimated number of groups in all blocks. */
   readonly groupsExpected: number;
   /** The number of rows that have been read to make the groups. */

@@ -1,4 +1,9 @@
 /** Aggregates the frames of all rows, in a time that does not depend on the size of the frames. */
+import {
+  CentralMoments,
+  MOMENT_CELLS,
+  type Moment,
+} from '../../../base/numbers/central-moments.ts';
 import { RunFailure } from '../../../operators/api.ts';
 import { sumRanges } from './batch-loops.ts';
 import { type Arena, type Cells, compareCells, NO_ROW } from './cells.ts';
@@ -47,6 +52,50 @@ export function movingSums(
     out[row] = start < middle ? suffixes[start]! + newer : newer;
   }
   return sums;
+}
+
+/** Computes a moment of each frame from an older and a newer part, as movingSums() does. */
+export function movingMoments(
+  kind: Moment,
+  { doubles, valid }: Cells,
+  { from, until }: Frames,
+  arena: Arena,
+): Cells {
+  const results = arena.cells('double', from.length);
+  const [out, hasResult] = [results.doubles, arena.validOf(results)];
+  const [newer, frame] = [new CentralMoments(), new CentralMoments()];
+  let suffixes: Float64Array | undefined;
+  for (let row = 0, first = 0, middle = 0, end = 0; row < out.length; row++) {
+    const start = from[row]!;
+    // All rows have the same frame in a window without ORDER BY.
+    if (row > 0 && start === from[row - 1] && until[row] === until[row - 1]) {
+      out[row] = out[row - 1]!;
+      hasResult[row] = hasResult[row - 1]!;
+      continue;
+    }
+    if (start > middle) {
+      end = Math.max(start, end);
+      suffixes ??= arena.cells('double', MOMENT_CELLS * from.length).doubles;
+      frame.clear();
+      for (let at = end - 1; at >= start; at--) {
+        if (valid === undefined || valid[at] === 1) frame.add(doubles[at]!);
+        frame.save(suffixes, at - start);
+      }
+      first = start;
+      middle = end;
+      newer.clear();
+    }
+    for (const last = until[row]!; end < last; end++)
+      if (valid === undefined || valid[end] === 1) newer.add(doubles[end]!);
+    if (start < middle) {
+      frame.load(suffixes!, start - first);
+      frame.merge(newer);
+    }
+    const result = (start < middle ? frame : newer).statistic(kind);
+    if (result === undefined) hasResult[row] = 0;
+    else out[row] = result;
+  }
+  return results;
 }
 
 /** Throws RunFailure if a sum does not fit a bigint. */

@@ -1,5 +1,4 @@
 /** Computes window functions for all rows of a batch. */
-import { assertNever } from '../../../base/assert.ts';
 import { columnTypeOf, type Operand, type WindowFunction } from '../../../operators/api.ts';
 import { viewOf } from '../rows/row-values.ts';
 import type { Batch } from './batch.ts';
@@ -9,6 +8,7 @@ import {
   extremeRows,
   movingCounts,
   movingIntegerSums,
+  movingMoments,
   movingSums,
   runningExtremeRows,
   valuesBefore,
@@ -88,7 +88,7 @@ function overFrames(
       return sums;
     }
     default:
-      return assertNever(kind, 'window function');
+      return movingMoments(kind, values, frames, arena);
   }
 }
 

@@ -17,10 +17,11 @@ export function computedColumn(
   rows: number,
 ): FilledColumn {
   const sources: ResultCells[] = [];
-  const values = calculated<ResultRef, RowRange>(value, 'double', (source) => {
+  const values = calculated<ResultRef, RowRange>(value, 'double', (source, type) => {
     assert(source.kind === 'column', 'results are computed without conditions');
     const cells = new ResultCells(
       assertDefined(columns[source.column.column], 'a column of the result'),
+      type === 'double',
     );
     sources.push(cells);
     return cells;
@@ -43,25 +44,32 @@ export function computedColumn(
   return filled;
 }
 
-/** Rows of a column from `first` on, as doubles. */
+/** Rows of a column from `first` on, as doubles or as 64-bit integers. */
 class ResultCells extends RowCells implements ComputedValues<RowRange> {
   first = 0;
   readonly #column: VectorView;
+  readonly #asDoubles: boolean;
   readonly #valid = new Uint8Array(CHUNK_ROWS_MAX);
 
-  constructor(column: VectorView) {
+  constructor(column: VectorView, asDoubles: boolean) {
     super();
     this.#column = column;
+    this.#asDoubles = asDoubles;
   }
 
   bind({ from, until }: RowRange): void {
-    const { first, doubles } = this;
+    const { first, doubles, ints } = this;
     const column = this.#column;
     assert(column.kind === 'double' || column.kind === 'bigint', 'a column of numbers');
     for (let row = from; row < until; row++) {
       const at = first + row;
       if (column.kind === 'double') doubles[row] = column.doubles[at]!;
-      else doubles[row] = column.cells32[at * 2 + 1]! * LIMB + (column.cells32[at * 2]! >>> 0);
+      else if (this.#asDoubles)
+        doubles[row] = column.cells32[at * 2 + 1]! * LIMB + (column.cells32[at * 2]! >>> 0);
+      else {
+        ints[row * 2] = column.cells32[at * 2]!;
+        ints[row * 2 + 1] = column.cells32[at * 2 + 1]!;
+      }
     }
     this.valid = column.allValid ? undefined : this.#valid;
     if (column.allValid) return;

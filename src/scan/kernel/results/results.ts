@@ -1,18 +1,19 @@
 /** Computes the columns of a kernel's result from the states of its slots. */
 
 import type { ScanColumn, ScanDictionary } from '../../../engine/api.ts';
-import type { KernelColumn, Moment, PairStatistic } from '../../../operators/api.ts';
+import type { KernelColumn } from '../../../operators/api.ts';
 import { seriesCode } from '../rows/series-filter.ts';
 import { Vector } from '../rows/vector.ts';
 import { newInts } from '../small-arrays.ts';
 import type { EdgeRows } from '../states/edge-rows.ts';
-import type { Moments } from '../states/moments.ts';
 
 export interface ResultColumn {
   /**
    * Writes the results of the slots `from` up to, not including, `until` into the rows from 0 on.
    */
   write(out: ScanColumn, from: number, until: number): void;
+  /** Present if results can be large. Returns the slot up to which one call should write them. */
+  writtenUntil?(from: number, until: number): number;
 }
 
 const LIMB = 2 ** 32;
@@ -68,12 +69,13 @@ export function halvesColumn(
 }
 
 /** Writes doubles, and NULL where the result is undefined. */
-export function momentColumn(states: Moments, statistic: Moment | PairStatistic): ResultColumn {
+/** `resultOf` returns undefined for NULL. */
+export function statisticColumn(resultOf: (slot: number) => number | undefined): ResultColumn {
   return {
     write(out, from, until) {
       const { doubles } = out;
       for (let slot = from; slot < until; slot++) {
-        const result = states.result(slot, statistic);
+        const result = resultOf(slot);
         if (result === undefined) out.setNull(slot - from);
         else doubles[slot - from] = result;
       }

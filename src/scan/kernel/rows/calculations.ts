@@ -4,12 +4,13 @@
  *     a + b · 2    b · 2 ─► 1,024 doubles;   a + … ─► 1,024 doubles
  */
 
-import { assert, assertNever } from '../../../base/assert.ts';
+import { assertNever } from '../../../base/assert.ts';
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import {
   type Arithmetic,
   type ComputedType,
   type NumberFunction,
+  type PairFunction,
   type RowValue,
   RunFailure,
 } from '../../../operators/api.ts';
@@ -38,6 +39,11 @@ export function calculated<C extends Kinds, R extends RowRange>(
       const Kind = type === 'double' ? Calculation : IntegerCalculation;
       return new Kind(value.operator, inner(left), inner(right));
     }
+    case 'pair-function': {
+      const [left, right] = value.operands;
+      const Kind = type === 'double' ? AppliedToPair : IntegerExtreme;
+      return new Kind(value.name, inner(left), inner(right));
+    }
     case 'from-bigint':
       return new FromBigint(calculated(value.operand, 'bigint', sourceOf));
     case 'function':
@@ -63,13 +69,17 @@ export class Constant extends RowCells implements ComputedValues<RowRange> {
   bind(): void {}
 }
 
-class Calculation<R extends RowRange> extends RowCells implements ComputedValues<R> {
-  protected readonly operator: Arithmetic;
+/** Has a value in the rows in which both operands have one. */
+abstract class OfOperands<Operator, R extends RowRange>
+  extends RowCells
+  implements ComputedValues<R>
+{
+  protected readonly operator: Operator;
   readonly #left: ComputedValues<R>;
   readonly #right: ComputedValues<R>;
   readonly #valid = new Uint8Array(CHUNK_ROWS_MAX);
 
-  constructor(operator: Arithmetic, left: ComputedValues<R>, right: ComputedValues<R>) {
+  constructor(operator: Operator, left: ComputedValues<R>, right: ComputedValues<R>) {
     super();
     this.operator = operator;
     this.#left = left;
@@ -98,6 +108,10 @@ class Calculation<R extends RowRange> extends RowCells implements ComputedValues
     return valid;
   }
 
+  protected abstract calculate(left: BoundValues, right: BoundValues, rows: RowRange): void;
+}
+
+class Calculation<R extends RowRange> extends OfOperands<Arithmetic, R> {
   protected calculate(left: BoundValues, right: BoundValues, rows: RowRange): void {
     const { operator } = this;
     const loops = numberLoops(rows.until - rows.from);
@@ -145,20 +159,31 @@ const OPERATIONS = {
   '+': { name: 'addition', of: (a: bigint, b: bigint) => a + b },
   '-': { name: 'subtraction', of: (a: bigint, b: bigint) => a - b },
   '*': { name: 'multiplication', of: (a: bigint, b: bigint) => a * b },
+  '/': { name: 'division', of: (a: bigint, b: bigint) => a / b },
+  '%': { name: 'remainder', of: (a: bigint, b: bigint) => a % b },
 };
 
-/** Computes with integers of 64 bits, mostly as doubles that are exact. */
-class IntegerCalculation<R extends RowRange> extends Calculation<R> {
-  protected override calculate(left: BoundValues, right: BoundValues, rows: RowRange): void {
+/** Computes with 64-bit integers: in WebAssembly, as doubles where these are exact, or as BigInts. */
+class IntegerCalculation<R extends RowRange> extends OfOperands<Arithmetic, R> {
+  protected calculate(left: BoundValues, right: BoundValues, rows: RowRange): void {
+    const { operator } = this;
+    const all =
+      operator === '*' || operator === '%'
+        ? undefined
+        : numberLoops(rows.until - rows.from)?.calculateIntegers(operator, left, right, rows);
+    if (all === undefined) this.#calculateEach(left, right, rows);
+    else this.ints.set(all, 2 * rows.from);
+  }
+
+  #calculateEach(left: BoundValues, right: BoundValues, rows: RowRange): void {
     const { ints: result, valid, operator } = this;
-    if (operator !== '*' && this.#addSmall(left, right, rows)) return;
     for (let row = rows.from; row < rows.until; row++) {
       if (valid !== undefined && valid[row] === 0) continue;
       const a = (left.base + row) * 2;
       const b = (right.base + row) * 2;
       const x = left.ints[a + 1]! * HIGH + (left.ints[a]! >>> 0);
       const y = right.ints[b + 1]! * HIGH + (right.ints[b]! >>> 0);
-      const found = operator === '+' ? x + y : operator === '-' ? x - y : x * y;
+      const found = ofIntegers(operator, x, y);
       const largest = Math.max(Math.abs(x), Math.abs(y), Math.abs(found));
       if (largest >= EXACT_MAX) this.#calculateExactly(bigintAt(left, a), bigintAt(right, b), row);
       else {
@@ -169,31 +194,8 @@ class IntegerCalculation<R extends RowRange> extends Calculation<R> {
     }
   }
 
-  /**
-   * Adds or subtracts the low halves alone. Returns false unless all numbers have at most 31 bits.
-   */
-  #addSmall(left: BoundValues, right: BoundValues, { from, until }: RowRange): boolean {
-    const { ints: x, base: a } = left;
-    const { ints: y, base: b } = right;
-    const { ints: result } = this;
-    const sign = this.operator === '+' ? 1 : -1;
-    let differing = 0;
-    for (let row = from; row < until; row++) {
-      const first = x[(a + row) << 1]!;
-      const second = y[(b + row) << 1]!;
-      differing |=
-        (x[((a + row) << 1) | 1]! ^ (first >> 30)) | (y[((b + row) << 1) | 1]! ^ (second >> 30));
-      differing |= ((first >> 30) ^ (first >> 31)) | ((second >> 30) ^ (second >> 31));
-      const sum = (first + Math.imul(sign, second)) | 0;
-      result[row << 1] = sum;
-      result[(row << 1) | 1] = sum >> 31;
-    }
-    return differing === 0;
-  }
-
   #calculateExactly(x: bigint, y: bigint, row: number): void {
     const { operator } = this;
-    assert(operator !== '/' && operator !== '%', 'integers are not divided');
     const { name, of } = OPERATIONS[operator];
     const found = of(x, y);
     if (BigInt.asIntN(64, found) !== found) {
@@ -201,6 +203,51 @@ class IntegerCalculation<R extends RowRange> extends Calculation<R> {
     }
     this.ints[row * 2] = Number(BigInt.asIntN(32, found));
     this.ints[row * 2 + 1] = Number(found >> 32n);
+  }
+}
+
+function ofIntegers(operator: Arithmetic, x: number, y: number): number {
+  if (operator === '*') return x * y;
+  if (operator === '+') return x + y;
+  if (operator === '-') return x - y;
+  return operator === '%' ? x % y : (x - (x % y)) / y;
+}
+
+class AppliedToPair<R extends RowRange> extends OfOperands<PairFunction, R> {
+  protected calculate(left: BoundValues, right: BoundValues, { from, until }: RowRange): void {
+    const { doubles: x, base: a } = left;
+    const { doubles: y, base: b } = right;
+    const { doubles: result, valid, operator } = this;
+    if (operator === 'atan2' || operator === 'pow') {
+      const of = Math[operator];
+      for (let row = from; row < until; row++) result[row] = of(x[a + row]!, y[b + row]!);
+      return;
+    }
+    const sign = operator === 'greatest' ? 1 : -1;
+    for (let row = from; row < until; row++) {
+      const first = x[(a + row) | 0]!;
+      const second = y[(b + row) | 0]!;
+      // Of 0 and -0, SQL returns the first.
+      const isSecond = sign * second > sign * first;
+      result[row] = isSecond ? second : first;
+      const hasNaN = Number.isNaN(first) || Number.isNaN(second);
+      if (hasNaN && valid?.[row] !== 0)
+        throw new RunFailure('user', `Invalid argument to ${operator}(): NaN`);
+    }
+  }
+}
+
+class IntegerExtreme<R extends RowRange> extends OfOperands<PairFunction, R> {
+  protected calculate(left: BoundValues, right: BoundValues, { from, until }: RowRange): void {
+    const [{ ints: x }, { ints: y }, { ints: result }] = [left, right, this];
+    const sign = this.operator === 'greatest' ? 1 : -1;
+    for (let row = from; row < until; row++) {
+      const a = (left.base + row) * 2;
+      const b = (right.base + row) * 2;
+      const isSecond = sign * (y[b + 1]! - x[a + 1]! || (y[b]! >>> 0) - (x[a]! >>> 0)) > 0;
+      result[row * 2] = isSecond ? y[b]! : x[a]!;
+      result[row * 2 + 1] = isSecond ? y[b + 1]! : x[a + 1]!;
+    }
   }
 }
 
@@ -265,7 +312,7 @@ class Applied<R extends RowRange> extends OfOperand<R> {
     this.#name = name;
   }
 
-  /** Each function has its own loop, because one that is called by a variable takes much longer. */
+  /** Each common function has its own loop, because one that is called by a variable takes much longer. */
   protected calculate({ from, until }: R): void {
     const { doubles: result } = this;
     const { doubles: x, base } = this.operand;
@@ -285,6 +332,23 @@ class Applied<R extends RowRange> extends OfOperand<R> {
       case 'trunc':
         for (let row = from; row < until; row++) result[row] = Math.trunc(x[(base + row) | 0]!);
         break;
+      case 'square':
+        for (let row = from; row < until; row++)
+          result[row] = x[(base + row) | 0]! * x[(base + row) | 0]!;
+        break;
+      case 'sin':
+        for (let row = from; row < until; row++) result[row] = Math.sin(x[(base + row) | 0]!);
+        break;
+      case 'cos':
+        for (let row = from; row < until; row++) result[row] = Math.cos(x[(base + row) | 0]!);
+        break;
+      case 'asin':
+        for (let row = from; row < until; row++) result[row] = Math.asin(x[(base + row) | 0]!);
+        break;
+      default: {
+        const of = Math[this.#name];
+        for (let row = from; row < until; row++) result[row] = of(x[base + row]!);
+      }
     }
   }
 }

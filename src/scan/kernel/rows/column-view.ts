@@ -12,7 +12,8 @@
  *                   ints[base + row]                            varchar: codes
  *                   bytes[base + row]                           boolean
  *
- * Dimensions and the measure name are strings like others. The time has values only as a double.
+ * Dimensions and the measure name are strings like others. A view of the time has values only if
+ * they are requested, because counting rows does not need them.
  */
 
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
@@ -100,21 +101,24 @@ export class ShownValues implements BoundValues {
   }
 }
 
+/** `integer` is the same as `stored`, except that the time then has values too. */
+export type ReadMode = 'stored' | 'double' | 'integer';
+
 export class ColumnView extends ShownValues implements ComputedValues {
   readonly column: Operand;
   bytes: Uint8Array = NO_BYTES;
   /** The column as it is stored, with its dictionary. */
   readonly stored = new Vector();
-  readonly #isDouble: boolean;
+  readonly #mode: ReadMode;
   readonly #computed: ComputedValues | undefined;
   /** The memory of `valid`, which is allocated for the first slice with NULLs. */
   #valid: Uint8Array | undefined;
 
   /** `computed` has the values of a computed column. */
-  constructor(column: Operand, as: 'stored' | 'double' = 'stored', computed?: ComputedValues) {
+  constructor(column: Operand, as: ReadMode = 'stored', computed?: ComputedValues) {
     super();
     this.column = column;
-    this.#isDouble = as === 'double';
+    this.#mode = as;
     this.#computed = computed;
   }
 
@@ -124,7 +128,8 @@ export class ColumnView extends ShownValues implements ComputedValues {
       this.#computed.bind(rows);
       this.show(this.#computed);
     } else if (column.kind === 'measure') this.#bindStored(rows, column, column.type);
-    else if (column.kind === 'time' && this.#isDouble) this.#bindStored(rows, column, 'timestamp');
+    else if (column.kind === 'time' && this.#mode !== 'stored')
+      this.#bindStored(rows, column, 'timestamp');
     else if (column.kind === 'time' || column.kind === 'computed') this.isAbsent = false;
     else this.#bindStored(rows, column, 'varchar');
   }
@@ -140,7 +145,7 @@ export class ColumnView extends ShownValues implements ComputedValues {
       this.doubles = stored.doubles;
       this.gather(
         rows,
-        type === 'double' ? type : this.#isDouble ? 'integer as double' : 'integer',
+        type === 'double' ? type : this.#mode === 'double' ? 'integer as double' : 'integer',
       );
     }
     this.valid = stored.bits && this.#validIn(rows, stored.bits);

@@ -7,8 +7,10 @@ import type { VectorRows } from './open-tile.ts';
 import { LOOP_ROWS_MIN } from './select-loops.ts';
 
 type Operator = Exclude<Arithmetic, '%'>;
+type IntegerOperator = Exclude<Operator, '*'>;
 type Loops = WasmExports &
-  Record<Operator | 'scatter' | 'sumHalves', (...addresses: number[]) => void>;
+  Record<Operator | 'scatter' | 'sumHalves', (...addresses: number[]) => void> &
+  Record<`integer ${IntegerOperator}`, (...addresses: number[]) => number>;
 
 /** The address of the second vector. The first is at 0. */
 const SECOND = 8448;
@@ -30,6 +32,20 @@ class NumberLoops {
     own.set(right.doubles.subarray(right.base + from, right.base + until), SECOND / 8);
     this.#loops[operator](0, 8 * (until - from));
     return own.subarray(0, until - from);
+  }
+
+  /** Like calculate(), but returns undefined if any row overflows, even one that is NULL. */
+  calculateIntegers(
+    operator: IntegerOperator,
+    left: BoundValues,
+    right: BoundValues,
+    { from, until }: RowRange,
+  ): Int32Array | undefined {
+    const own = this.#ints;
+    own.set(left.ints.subarray(2 * (left.base + from), 2 * (left.base + until)));
+    own.set(right.ints.subarray(2 * (right.base + from), 2 * (right.base + until)), SECOND / 4);
+    const fits = this.#loops[`integer ${operator}`](0, 8 * (until - from));
+    return fits ? own.subarray(0, 2 * (until - from)) : undefined;
   }
 
   /** Sets the cells of the selected rows to the first cell of `value`. */

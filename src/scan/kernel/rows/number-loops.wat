@@ -33,6 +33,45 @@
       (local.set $at (i32.add (local.get $at) (i32.const 16)))
       (br_if $next (i32.lt_u (local.get $at) (local.get $end)))))
 
+  ;; These do the same for 64-bit integers, and return 0 if a result has overflowed, which shows in
+  ;; its sign. Divisors must be positive.
+  (func (export "integer +") (param $at i32) (param $end i32) (result i32)
+    (local $a i64) (local $b i64) (local $result i64) (local $signs i64)
+    (loop $next
+      (local.set $a (i64.load (local.get $at)))
+      (local.set $b (i64.load offset=8448 (local.get $at)))
+      (local.set $result (i64.add (local.get $a) (local.get $b)))
+      (local.set $signs (i64.or (local.get $signs) (i64.and
+        (i64.xor (local.get $a) (local.get $result)) (i64.xor (local.get $b) (local.get $result)))))
+      (i64.store (local.get $at) (local.get $result))
+      (local.set $at (i32.add (local.get $at) (i32.const 8)))
+      (br_if $next (i32.lt_u (local.get $at) (local.get $end))))
+    (i64.ge_s (local.get $signs) (i64.const 0)))
+
+  (func (export "integer -") (param $at i32) (param $end i32) (result i32)
+    (local $a i64) (local $b i64) (local $result i64) (local $signs i64)
+    (loop $next
+      (local.set $a (i64.load (local.get $at)))
+      (local.set $b (i64.load offset=8448 (local.get $at)))
+      (local.set $result (i64.sub (local.get $a) (local.get $b)))
+      (local.set $signs (i64.or (local.get $signs) (i64.and
+        (i64.xor (local.get $a) (local.get $result)) (i64.xor (local.get $b) (local.get $a)))))
+      (i64.store (local.get $at) (local.get $result))
+      (local.set $at (i32.add (local.get $at) (i32.const 8)))
+      (br_if $next (i32.lt_u (local.get $at) (local.get $end))))
+    (i64.ge_s (local.get $signs) (i64.const 0)))
+
+  (func (export "integer /") (param $at i32) (param $end i32) (result i32)
+    (local $a i64) (local $b i64) (local $result i64) (local $signs i64)
+    (loop $next
+      (local.set $a (i64.load (local.get $at)))
+      (local.set $b (i64.load offset=8448 (local.get $at)))
+      (local.set $result (i64.div_s (local.get $a) (local.get $b)))
+      (i64.store (local.get $at) (local.get $result))
+      (local.set $at (i32.add (local.get $at) (i32.const 8)))
+      (br_if $next (i32.lt_u (local.get $at) (local.get $end))))
+    (i64.ge_s (local.get $signs) (i64.const 0)))
+
   ;; Copies the 64-bit cell at $value to the cell of each 32-bit row number.
   (func (export "scatter") (param $row i32) (param $end i32) (param $value i32)
     (local $cell i64)

@@ -49,6 +49,8 @@ export function rowTest(
       const test = new TextTest(condition, functions && ordinals.of(column, functions));
       return new OfText(viewOf(column), test, !isNegated);
     }
+    case 'same-text':
+      return new SameText(viewOf(filter.column), viewOf(filter.x), !isNegated);
     case 'in-scan': {
       const set = assertDefined(ordinals.sets?.get(filter.scan), 'the result of a sub-query');
       return new SemiJoin(viewOf(filter.column), ordinals.of(filter.column), set);
@@ -170,6 +172,38 @@ function keepCode(
     }
   }
   rows.select(out, 0, count);
+}
+
+/** Keeps the rows in which two strings are equal, or those in which they differ. */
+class SameText extends ColumnTest {
+  readonly #other: ColumnView;
+  readonly #expected: boolean;
+
+  constructor(view: ColumnView, other: ColumnView, expected: boolean) {
+    super(view);
+    this.#other = other;
+    this.#expected = expected;
+  }
+
+  protected pass({ ints, base, stored }: ColumnView, rows: VectorRows, out: Int32Array): void {
+    const other = this.#other;
+    other.bind(rows);
+    const { order, from, until } = rows;
+    const [own, others] = [stored.dictionary, other.stored.dictionary];
+    let count = 0;
+    // Equal strings may have different codes. Neighbouring rows mostly have the same pair of them.
+    for (let at = from, a = -1, b = -1, isSame = false; at < until && !other.isAbsent; at++) {
+      if (other.valid !== undefined && other.valid[at] === 0) continue;
+      const row = order[at]!;
+      if (ints[base + row] !== a || other.ints[other.base + row] !== b) {
+        a = ints[base + row]!;
+        b = other.ints[other.base + row]!;
+        isSame = (a === b && own === others) || own.text(a) === others.text(b);
+      }
+      if (isSame === this.#expected) out[count++] = row;
+    }
+    rows.select(out, 0, count);
+  }
 }
 
 class OfFlag extends ColumnTest {

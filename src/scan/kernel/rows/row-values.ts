@@ -12,6 +12,7 @@ import {
   type BoundValues,
   ColumnView,
   type ComputedValues,
+  type ReadMode,
   RowCells,
   ShownValues,
 } from './column-view.ts';
@@ -28,8 +29,8 @@ export function viewOf(operand: Operand, as: 'stored' | 'double' = 'stored'): Co
   return new ColumnView(operand, 'stored', valuesOf(value, type));
 }
 
-function readModeOf(type: ComputedType): 'stored' | 'double' {
-  return type === 'double' ? 'double' : 'stored';
+function readModeOf(type: ComputedType): ReadMode {
+  return type === 'double' ? 'double' : 'integer';
 }
 
 function valuesOf(value: RowValue, type: ComputedType): ComputedValues {

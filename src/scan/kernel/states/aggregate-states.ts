@@ -9,6 +9,7 @@
  */
 
 import { assert, assertDefined, assertNever } from '../../../base/assert.ts';
+import type { Spread } from '../../../base/numbers/central-moments.ts';
 import type { ColumnType, ListType, ScanSource } from '../../../engine/api.ts';
 import {
   columnTypeOf,
@@ -17,7 +18,6 @@ import {
   type KernelAggregate,
   type KernelColumn,
   keyType,
-  type Moment,
   type Operand,
   type PairStatistic,
   type ScanKernel,
@@ -26,8 +26,8 @@ import {
   countColumn,
   doubleColumn,
   halvesColumn,
-  momentColumn,
   type ResultColumn,
+  statisticColumn,
 } from '../results/results.ts';
 import { ColumnView } from '../rows/column-view.ts';
 import { viewOf } from '../rows/row-values.ts';
@@ -40,7 +40,7 @@ import { DistinctValues } from './distinct-values.ts';
 import { DoubleExtremes, IntegerExtremes } from './extremes.ts';
 import { IntegerSums } from './integer-sums.ts';
 import { ListedValues } from './listed-values.ts';
-import { Moments } from './moments.ts';
+import { HigherMoments, Moments } from './moments.ts';
 import { Percentiles } from './percentiles.ts';
 import { TimeSeries } from './time-series.ts';
 
@@ -51,7 +51,7 @@ import { TimeSeries } from './time-series.ts';
 type EdgeColumn = (edge: Edge, column: KernelColumn, at: number) => ResultColumn;
 
 interface OfMoments {
-  readonly kind: Moment | PairStatistic;
+  readonly kind: Spread | PairStatistic;
   readonly column: Operand;
 }
 
@@ -103,6 +103,12 @@ export class AggregateStates {
       case 'var_samp':
       case 'var_pop':
         return this.#moments({ kind, column: aggregate.column }, aggregate.column, key);
+      case 'skewness':
+      case 'kurtosis': {
+        const view = this.#view(aggregate.column, 'double');
+        const moments = this.#state(key, () => new HigherMoments(view));
+        return statisticColumn((slot) => moments.result(slot, kind));
+      }
       case 'min':
       case 'max':
       case 'first':
@@ -115,7 +121,7 @@ export class AggregateStates {
       case 'time-series':
         return this.#state(key, () => new TimeSeries(this.#view(aggregate.column))).column;
       case 'distinct-texts':
-        return this.#distinctTexts(aggregate.column, key);
+        return this.#distinctTexts(aggregate.column, key, aggregate.isDisjoint);
       case 'distinct': {
         const { column } = aggregate;
         if (column.kind !== 'measure' && column.kind !== 'computed') {
@@ -136,16 +142,15 @@ export class AggregateStates {
     }
   }
 
-  #distinctTexts(column: KernelColumn, key: string): ResultColumn {
-    return this.#state(key, () => new DistinctTexts(column, this.#ordinals.of(column))).column;
+  #distinctTexts(column: KernelColumn, key: string, isDisjoint = false): ResultColumn {
+    const ordinals = this.#ordinals.of(column);
+    return this.#state(key, () => new DistinctTexts(column, ordinals, isDisjoint)).column;
   }
 
   #moments({ kind, column }: OfMoments, x: Operand, key: string): ResultColumn {
     const views = [this.#view(column, 'double'), this.#view(x, 'double')] as const;
-    return momentColumn(
-      this.#state(key, () => new Moments(...views)),
-      kind,
-    );
+    const moments = this.#state(key, () => new Moments(...views));
+    return statisticColumn((slot) => moments.result(slot, kind));
   }
 
   #extreme(kind: 'min' | 'max', column: Operand, key: string): ResultColumn {
@@ -213,6 +218,8 @@ const STATES: Readonly<Partial<Record<KernelAggregate['kind'], string>>> = {
   stddev_pop: 'moments',
   var_samp: 'moments',
   var_pop: 'moments',
+  skewness: 'higher moments',
+  kurtosis: 'higher moments',
 };
 
 /**

@@ -36,11 +36,15 @@ export type DistinctTextState = {
   readonly texts: readonly string[];
 };
 
+/** The state of a thread whose strings no other thread has. */
+type DisjointCounts = { readonly counts: Int32Array };
+
 const ONE = new Int32Array(1);
 
 export class DistinctTexts implements MergingAccumulator {
   readonly #column: KernelColumn;
   readonly #key: ValueKey;
+  readonly #isDisjoint: boolean;
   /** The bitmaps of the first slots. */
   #dense: Int32Array[] = [];
   /** Numbers the other words by their slot and their position in its bitmap. */
@@ -52,7 +56,8 @@ export class DistinctTexts implements MergingAccumulator {
   /** The number of the string that all bound rows have, if it belongs to their series. */
   #number: number | undefined;
 
-  constructor(column: KernelColumn, ordinals: TextOrdinals) {
+  constructor(column: KernelColumn, ordinals: TextOrdinals, isDisjoint = false) {
+    this.#isDisjoint = isDisjoint;
     this.#column = column;
     this.#key = new ValueKey(new ColumnView(column), 'varchar', ordinals);
   }
@@ -135,8 +140,12 @@ export class DistinctTexts implements MergingAccumulator {
     return setBit(this.#words, place, number);
   }
 
-  /** The pairs are those of all slots. Their strings are renumbered, as the table may have more. */
-  shared(): DistinctTextState {
+  shared(slots: number): DistinctTextState | DisjointCounts {
+    return this.#isDisjoint ? { counts: this.#counts.subarray(0, slots) } : this.#allPairs();
+  }
+
+  /** The strings are renumbered, because the table may have others too. */
+  #allPairs(): DistinctTextState {
     const { lefts, rights, count } = this.#places;
     const table = this.#key.values.texts;
     const [slots, numbers] = [new Int32Array(this.#pairs), new Int32Array(this.#pairs)];
@@ -158,7 +167,12 @@ export class DistinctTexts implements MergingAccumulator {
     return { slots, numbers, texts };
   }
 
-  merge({ slots, numbers, texts }: DistinctTextState, slotOf: Int32Array): void {
+  merge(state: DistinctTextState | DisjointCounts, slotOf: Int32Array): void {
+    if ('counts' in state) {
+      for (const [at, count] of state.counts.entries()) this.#counts[slotOf[at]!]! += count;
+      return;
+    }
+    const { slots, numbers, texts } = state;
     const own = texts.map((text) => this.#key.values.texts.ofText(text));
     for (let at = 0; at < slots.length; at++) this.#add(slotOf[slots[at]!]!, own[numbers[at]!]!);
   }

@@ -1,11 +1,22 @@
 /**
- * Computes statistics of two columns, such as their correlation, in one pass over the rows that
- * have both values. Means and deviations follow Welford's recurrence, as in SQL. That divides for
- * each row, so a long run is added up instead, as distances from its first row. A deviation or
- * variance is that of a column beside itself.
+ * The accumulators of statistical moments.
+ *
+ * Moments computes statistics of two columns, such as their correlation, in one pass over the rows
+ * that have both values. Means and deviations follow Welford's recurrence, as in SQL. That divides
+ * for each row, so a long run is added up instead, as distances from its first row. The variance of
+ * a column is its covariance with itself.
+ *
+ * HigherMoments computes the skewness and the kurtosis of one column.
  */
 
-import type { Moment, PairStatistic } from '../../../operators/api.ts';
+import {
+  CentralMoments,
+  MOMENT_CELLS,
+  type Moment,
+  type Spread,
+  spreadOf,
+} from '../../../base/numbers/central-moments.ts';
+import type { PairStatistic } from '../../../operators/api.ts';
 import { ALL_VALID, type ColumnView } from '../rows/column-view.ts';
 import { NO_DOUBLES } from '../rows/vector.ts';
 import { ColumnAccumulator, type Runs } from './accumulator.ts';
@@ -167,16 +178,10 @@ export class Moments extends ColumnAccumulator<MomentState> {
   }
 
   /** Returns undefined where the result is NULL, and NaN for a deviation that is not finite. */
-  result(slot: number, statistic: Moment | PairStatistic): number | undefined {
+  result(slot: number, statistic: Spread | PairStatistic): number | undefined {
     const { counts, meansY, meansX, squaresY, squaresX, products } = this.state;
     const count = counts[slot]!;
-    if (/^(stddev|var)/.test(statistic)) {
-      const degrees = statistic.endsWith('samp') ? count - 1 : count;
-      if (degrees < 1) return undefined;
-      const variance = squaresY[slot]! / degrees;
-      if (!Number.isFinite(variance)) return Number.NaN;
-      return statistic.startsWith('var') ? variance : Math.sqrt(variance);
-    }
+    if (isSpread(statistic)) return spreadOf(statistic, count, squaresY[slot]!);
     if (count < (statistic === 'covar_samp' ? 2 : 1)) return undefined;
     const product = products[slot]!;
     if (statistic === 'covar_pop') return product / count;
@@ -188,5 +193,60 @@ export class Moments extends ColumnAccumulator<MomentState> {
         : covariance / ofX;
     const found = statistic === 'regr_intercept' ? meansY[slot]! - result * meansX[slot]! : result;
     return Number.isFinite(found) ? found : undefined;
+  }
+}
+
+function isSpread(statistic: Spread | PairStatistic): statistic is Spread {
+  return statistic.startsWith('stddev') || statistic.startsWith('var');
+}
+
+/** Each slot has one record, as CentralMoments saves it. */
+type MomentRecords = { readonly records: Float64Array };
+
+export class HigherMoments extends ColumnAccumulator<MomentRecords> {
+  readonly #moments = new CentralMoments();
+  readonly #other = new CentralMoments();
+
+  constructor(view: ColumnView) {
+    super(view, { records: NO_DOUBLES });
+  }
+
+  override reserve(slots: number): void {
+    super.reserve(slots * MOMENT_CELLS);
+  }
+
+  override clear(slots: number): void {
+    super.clear(slots * MOMENT_CELLS);
+  }
+
+  override shared(slots: number) {
+    return super.shared(slots * MOMENT_CELLS);
+  }
+
+  add({ count, slots, from, until }: Runs): void {
+    const { doubles, base, valid = ALL_VALID, isAbsent } = this.view;
+    if (isAbsent) return;
+    const [moments, { records }] = [this.#moments, this.state];
+    for (let i = 0; i < count; i++) {
+      moments.load(records, slots[i]!);
+      for (let row = from[i]!; row < until[i]!; row++)
+        if (valid[row] === 1) moments.add(doubles[base + row]!);
+      moments.save(records, slots[i]!);
+    }
+  }
+
+  merge(other: MomentRecords, slotOf: Int32Array): void {
+    for (let at = 0; at < other.records.length / MOMENT_CELLS; at++) {
+      this.#moments.load(this.state.records, slotOf[at]!);
+      this.#other.load(other.records, at);
+      this.#moments.merge(this.#other);
+      this.#moments.save(this.state.records, slotOf[at]!);
+    }
+  }
+
+  /** Returns undefined where the result is NULL. */
+  result(slot: number, statistic: Moment): number | undefined {
+    this.#moments.load(this.state.records, slot);
+    return this.#moments.statistic(statistic);
   }
 }

@@ -21,6 +21,8 @@ import type { MergingAccumulator, Runs } from './accumulator.ts';
 const RUN = { slot: 0, memory: 1, times: 2, encoding: 3, row: 4, value: 5, points: 6 } as const;
 const RUN_INTS = 7;
 const RUNS_MIN = 256;
+/** SQL gets about this many points at a time, 2 MB, or else a single longer series. */
+const CALL_POINTS_MAX = 131_072;
 
 type PointsState = {
   /** The slot and the number of points of each run. */
@@ -136,6 +138,13 @@ export class TimeSeries implements MergingAccumulator {
   }
 
   readonly column: ResultColumn = {
+    writtenUntil: (from, until) => {
+      this.#bySlot ??= this.#runsBySlot();
+      let end = from;
+      for (let points = 0; end < until && points < CALL_POINTS_MAX; end++)
+        points += this.#pointsOf(this.#bySlot[end] ?? []);
+      return end;
+    },
     write: (out, from, until) => {
       const lists = assertDefined(out.lists, 'lists to be filled');
       this.#bySlot ??= this.#runsBySlot();

@@ -26,6 +26,7 @@ export class ColumnOrdinals {
   readonly table = new TextTable();
   readonly #mappings = new WeakMap<ScanDictionary, Int32Array>();
   readonly #byId = new Map<number, Int32Array>();
+  readonly #hashes = new WeakMap<Int32Array, Uint8Array>();
   #mappedBytes = 0;
 
   /** An upper bound, because the pages of a mapping in which no code is used take no memory. */
@@ -43,6 +44,17 @@ export class ColumnOrdinals {
     else this.#byId.set(id, mapping);
     this.#mappedBytes += mapping.byteLength - (old?.byteLength ?? 0);
     return mapping;
+  }
+
+  /** Returns room for one byte of the hash of each code in a mapping. It is 0 where not known. */
+  hashesOf(mapping: Int32Array): Uint8Array {
+    let hashes = this.#hashes.get(mapping);
+    if (hashes === undefined) {
+      hashes = new Uint8Array(mapping.length);
+      this.#hashes.set(mapping, hashes);
+      this.#mappedBytes += hashes.length;
+    }
+    return hashes;
   }
 }
 

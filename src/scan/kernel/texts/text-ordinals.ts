@@ -29,6 +29,7 @@ export class TextOrdinals {
   readonly #derived: DerivedTexts | undefined;
   #members: Map<TextSet, Uint8Array> | undefined;
   #dictionary = NO_DICTIONARY;
+  #hashes: Uint8Array | undefined;
 
   constructor(column: ColumnOrdinals, derived: DerivedTexts | undefined) {
     this.table = column.table;
@@ -40,6 +41,7 @@ export class TextOrdinals {
   bind(source: VectorSource, dictionary: ColumnDictionary): void {
     if (dictionary === this.#dictionary) return;
     this.#dictionary = dictionary;
+    this.#hashes = undefined;
     // Each snapshot has another reader, whereas the tile's own dictionary outlives the statement.
     const lasting = source.reader === undefined ? dictionary : source.dictionary;
     const { size } = dictionary;
@@ -52,6 +54,20 @@ export class TextOrdinals {
     if (code >= this.mapping.length) return this.#intern(code);
     this.mapping[code] ||= 1 + this.#intern(code);
     return this.mapping[code] - 1;
+  }
+
+  /** The results of hashOf() for the codes of the mapping, and 0 for those not yet requested. */
+  get hashesOfCodes(): Uint8Array {
+    this.#hashes ??= this.#column.hashesOf(this.mapping);
+    return this.#hashes;
+  }
+
+  /** Returns an odd byte that, unlike the ordinal, is the same for this string in every thread. */
+  hashOf(code: number): number {
+    const known = this.hashesOfCodes;
+    if (code >= known.length) return this.table.hashByteOf(this.ordinalOf(code)) | 1;
+    known[code] ||= this.table.hashByteOf(this.ordinalOf(code)) | 1;
+    return known[code];
   }
 
   /** Like ordinalOf(), but returns -1 instead of adding to a large table. */
