@@ -1,10 +1,16 @@
 /**
- * Runs operators in the calling thread, according to the contract in operators/operators.ts. Their
- * splits are in local memory or on local disk.
+ * Runs the operators of a physical plan that need no SQL (`scan`, `aggregate` and `by-series`) in
+ * the calling thread, according to the contract in operators/operators.ts. The tiles and objects
+ * that they read, their *splits*, are in local memory or on local disk. There are two entry points:
  *
- * One function runs each kind of operator: runScan(), runAggregate() and runBySeries(). It returns
- * a table if a root reads the operator, and a FragmentResult if the operator is below an exchange.
- * It resolves with undefined if the operator gives up, and throws RunFailure.
+ *     openOperator()   runs an operator whose output the root of the plan reads in the same thread
+ *                      (query/execute/run/plan-execution.ts), and returns a table with cursors
+ *     runFragment()    runs a *fragment*, which is work that an exchange has sent to this thread,
+ *                      and returns a FragmentResult that can be sent back
+ *
+ * One function runs each kind of operator: runScan(), runAggregate() and runBySeries(). It resolves
+ * with undefined if the operator *gives up*, which means that it has exceeded one of its limits and
+ * the statement must be planned in another way. Failures are thrown as RunFailure.
  */
 
 import { assert } from '../../base/assert.ts';
@@ -35,6 +41,7 @@ import { openNeededRows, searchRows } from './search/search-rows.ts';
 import { StreamedScanSource } from './streamed-scan.ts';
 import { TileScanSource } from './tile-scan-source.ts';
 
+/** The output of an operator, as a table that SQL or the root of the plan can read. */
 export interface OpenOperator extends ScanSource {
   /** The rows of the tiles that it has opened, and how many of them it has read so far. */
   readonly rowsOpened: number;
@@ -43,7 +50,7 @@ export interface OpenOperator extends ScanSource {
   readonly rowsKnown?: number | undefined;
   /** The error that a cursor has passed to the engine, which may not report it. */
   readonly failure?: unknown;
-  /** Present if it holds files. Its reading must have been interrupted. */
+  /** Present if the table holds files or decoded objects. Interrupt its readers before the call. */
   close?(): Promise<void>;
 }
 
@@ -62,6 +69,10 @@ function runOperator(
   });
 }
 
+/**
+ * Runs a scan in the way that the planner has chosen: as a search for a few rows below an exchange,
+ * as a stream of the rows of objects, or else as a table over rows that are in memory.
+ */
 async function runScan(
   scan: Scan,
   thread: ReadingThread,
@@ -87,7 +98,8 @@ export async function openOperator(
 
 /**
  * Runs an operator below an exchange. If its tiles are marked as `sent`, another process needs
- * their rows, and it returns copies of them instead.
+ * their raw rows. The operator is then not run, and the result has an image of each tile instead: a
+ * copy that does not depend on this process's memory.
  */
 export async function runFragment(
   fragment: Fragment,
@@ -109,6 +121,7 @@ export async function runFragment(
   const result = await runOperator(fragment, thread, context);
   if (result === undefined) return undefined;
   assert('blocks' in result, 'a fragment returns blocks');
+  // A search reports what is left of its tiles. For other operators, all input tiles are reported.
   const read = fragment.kind === 'scan' ? result.tiles : tiles.map(({ tile }) => tileOf(tile));
   return {
     ...result,
@@ -117,6 +130,7 @@ export async function runFragment(
   };
 }
 
+/** Keeps only the fields by which a FragmentResult reports that a tile was read. */
 export function tileOf({ generation, statistics }: Omit<FragmentTile, 'image'>): FragmentTile {
   return { generation, statistics };
 }

@@ -1,4 +1,10 @@
-/** Measures the operators that have a meter, for EXPLAIN ANALYZE. */
+/**
+ * Measures the rows, bytes and time of each operator, for EXPLAIN ANALYZE.
+ *
+ * In such a plan each operator has a number, its *meter*. The code that runs the operator adds its
+ * work to the *reading* with that number. Other plans have no meters, so their readings are
+ * undefined and the functions here measure nothing.
+ */
 
 import type { ScanSource } from '../../engine/api.ts';
 import { systemClock } from '../../host/clock.ts';
@@ -14,7 +20,7 @@ export interface RunContext extends ReadContext {
   readonly readings: Reading[];
 }
 
-/** Returns undefined if the operator has no meter. */
+/** Finds or creates the reading of an operator. Returns undefined if it has no meter. */
 export function readingOf(
   { meter }: { readonly meter?: number },
   { readings }: RunContext,
@@ -24,7 +30,7 @@ export function readingOf(
   return earlier ?? readings[readings.push({ meter, rows: 0, bytes: 0, ms: 0 }) - 1];
 }
 
-/** Returns the context in which the splits of a scan are read. */
+/** Returns the context in which the tiles and objects of a scan are read, with its reading. */
 export function contextOf(scan: Scan, run: RunContext): ReadContext {
   const meter = readingOf(scan, run);
   return meter ? { turn: () => run.turn(), signal: run.signal, fetch: run.fetch, meter } : run;
@@ -35,12 +41,12 @@ export function timed<T>(reading: Reading | undefined, work: () => Promise<T>): 
   if (reading === undefined) return work();
   const [before, startMs] = [reading.ms, systemClock.elapsedMs()];
   return work().finally(() => {
-    // Parts of the work may have added their own times meanwhile.
+    // Nested calls may have added their times meanwhile. Overwriting avoids counting those twice.
     reading.ms = before + systemClock.elapsedMs() - startMs;
   });
 }
 
-/** Adds a block that an operator passes on to its reading, and returns the block. */
+/** Adds the size of an operator's output block to its reading, and returns the block. */
 export function counted<Block extends ArrayBufferView>(
   reading: Reading | undefined,
   rows: number,

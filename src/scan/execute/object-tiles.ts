@@ -1,8 +1,11 @@
 /**
- * Opens objects as tiles, for readers that need their rows by series.
+ * Decodes Parquet objects into temporary tiles, in which rows can be read by series and in order of
+ * time. It serves PromQL, window functions, and aggregates that need that order or deduplication.
+ * Other readers use the cheaper read/object-scan.ts.
  *
- * Where hot tiles overlap an object, only the rows present in both are compared. Their number is
- * bounded by the late rows, however large the object is:
+ * The input is one object, or an *overlap*: objects and tiles in memory that may hold versions of
+ * the same row. Only the rows that are present in both are kept for comparison. Their number is
+ * bounded by the rows of those tiles, however large the objects are:
  *
  *     object  ├─ rows only in the object ──────────────────────┤ ──► a tile, immediately
  *             └ rows also in a tile ───────► copied ─┐
@@ -24,7 +27,7 @@ export interface ObjectReading {
   readonly reading: ReadContext;
   /** Series that fail these filters may be left out. */
   readonly seriesFilters: readonly SeriesFilter[];
-  /** The most series to build of an object without a summary. */
+  /** The reading gives up if an object without a summary has more matching series than this. */
   readonly seriesMax?: number | undefined;
 }
 
@@ -34,12 +37,12 @@ export interface OpenedTiles {
   readonly drop?: (() => void) | undefined;
 }
 
-/** Resolves with false to stop the reading. */
+/** Receives some of the tiles. It resolves with false to stop the reading. */
 export type TilesUser = (opened: OpenedTiles) => Promise<boolean>;
 
 /**
- * Passes on the newest version of each requested row. Resolves with false if `use` has stopped it,
- * or if an object has too many series.
+ * Calls `use` with tiles that together have the newest version of each requested row. Resolves with
+ * false if `use` has stopped the reading, or if an object has too many series.
  */
 export async function readObjectTiles(
   split: ObjectSplit | OverlapSplit,
@@ -64,12 +67,16 @@ export async function readObjectTiles(
     }
     if (!(await use({ tiles: [{ ...tile, reader: apart.own }], drop: opened.drop }))) return false;
   }
-  // Rows of objects are older than all others.
+  // The tiles must be listed in write order, and the rows of objects were written first.
   const tiles = newestOf([...shared, ...hot]);
   await options.reading.turn();
   return await use({ tiles });
 }
 
+/**
+ * Opens the cached tile of an object, or else decodes its requested rows from the file.
+ * `hasVersions` also decodes the version of each row, which only deduplication needs.
+ */
 async function open(
   object: ObjectSplit,
   hasVersions: boolean,
@@ -85,6 +92,7 @@ async function open(
   const { slabs, drop, ...own } = rows;
   if (reading.meter) reading.meter.bytes += own.tile.statistics.bytes;
   const extracted = openTile({ slabs, dictionaries: new TileDictionaries() }, { ...own, place });
-  // Thread-local tiles have separate ids, so they must not use the range cache, which is keyed by id.
+  // The cache of min/max ranges is keyed by tile id. The id of a tile that was decoded in this
+  // thread may equal that of a shared tile, so it must not use the cache.
   return { tiles: [{ ...extracted, ranges: undefined }], drop };
 }

@@ -1,4 +1,11 @@
-/** Opens the splits that are in memory as tiles, and merges the versions of overlapping ones. */
+/**
+ * Prepares the rows of a scan that are already in memory for reading. Operators and PromQL call it
+ * before they read any file.
+ *
+ * A scan describes its inputs as *splits*, which are plain data. This file creates a reader for
+ * each split that is a tile of hot rows or a cached object. If a split is an *overlap*, whose tiles
+ * may hold versions of the same row, all but the newest version are filtered out.
+ */
 
 import { KERNEL_CELLS_PER_TURN } from '../../base/limits/query.ts';
 import { sumOf } from '../../base/numbers/arithmetic.ts';
@@ -17,7 +24,10 @@ import { filesOf } from '../read/read-context.ts';
 import { rewrittenTile } from '../read/rewritten-tile.ts';
 import { timed } from './meters.ts';
 
-/** Opens the splits that are in memory. Only the newest version of each row remains. */
+/**
+ * Opens the splits that are in memory, and ignores the others, which the caller must read itself.
+ * Only the newest version of each row remains.
+ */
 export function openRows(
   splits: readonly Split[],
   thread: TileThread,
@@ -62,6 +72,10 @@ async function newestRows(
   return open;
 }
 
+/**
+ * Returns, as tiles, the rows of these objects that were written again later. The scans of the
+ * objects skip those rows, so that they can be deduplicated here (read/rewritten-rows.ts).
+ */
 async function skippedRows(
   objects: readonly ObjectSplit[],
   thread: TileThread,
@@ -73,6 +87,10 @@ async function skippedRows(
   return tiles.filter((tile) => tile !== undefined);
 }
 
+/**
+ * Creates a reader for one tile. `place` is its position among all splits of the scan, and `index`
+ * its position among the tiles that this thread reads.
+ */
 export function openTile(
   { slabs, dictionaries }: Pick<ReadingThread, 'slabs' | 'dictionaries'>,
   { tile, place }: Pick<TileSplit, 'tile' | 'place'>,
@@ -80,14 +98,15 @@ export function openTile(
 ): OpenTile {
   const reader = new TileReader(slabs, tile);
   const dictionary = dictionaries.of(tile.tile, reader.dictionary);
-  // Cached objects belong to no generation, and their rows never change.
+  // Generation 0 marks a cached object. Its rows never change, so the minimum and maximum of each
+  // of its chunks can be cached.
   const ranges = tile.generation === 0 ? rangesOf(tile.tile) : undefined;
   return { index, place, reader, dictionary, ranges };
 }
 
 /**
- * Keeps only the newest version of each row. Rows that are combined from several tiles go into an
- * extra tile at the end.
+ * Keeps only the newest version of each row. The tiles must be in write order. Rows whose values
+ * are combined from several versions go into an extra tile at the end.
  */
 export function newestOf(tiles: readonly OpenTile[]): readonly OpenTile[] {
   return newestVersions(tiles.map(({ reader }) => reader)).map((reader, index) => {

@@ -1,4 +1,13 @@
-/** Runs what a query worker reads for others: a fragment, or an entry of a cache. */
+/**
+ * Dispatches the requests that a query worker gets besides whole statements.
+ * query/execute/run/thread-run.ts calls it in the worker's thread.
+ *
+ *     request      what the worker does
+ *     a fragment   runs a scan or an aggregate whose result another thread or process needs
+ *     decode       decodes an object into the layout of a tile, e.g. for the object cache
+ *     pack         compresses one column of an object for the column cache
+ *     last-rows    finds the newest row of each series for the last-value cache
+ */
 
 import type { TileImage } from '../../memory/api.ts';
 import type { DecodeRequest, Fragment, FragmentResult } from '../../operators/api.ts';

@@ -1,7 +1,11 @@
 /**
- * Carries finished rows through an exchange. A fragment encodes them in blocks, column by column,
- * and the operator above the exchange reads the blocks as a table. The rows are those that a search
- * has found, the result of a subplan, or the finished groups of an aggregate.
+ * Encodes rows so that they can be sent from one thread or process of a query to another, and reads
+ * them on arrival. The sender encodes *blocks* of rows, column by column. The receiver, which is
+ * the operator above the exchange, reads the blocks through a cursor.
+ *
+ * The rows are final: those that a search has found, the result of a subplan (SQL that runs below
+ * an exchange), or the finished groups of an aggregate. Unfinished groups have another encoding
+ * (kernel/groups/encoded-groups.ts).
  */
 import { deserialize, serialize } from 'node:v8';
 import { assert } from '../../base/assert.ts';
@@ -59,7 +63,11 @@ interface Run {
   readonly partition: number;
 }
 
-/** Encodes the result of a subplan's SQL. Resolves with undefined if it exceeds its limit. */
+/**
+ * Encodes the result of a subplan's SQL. Resolves with undefined if it exceeds `sentBytesMax`. The
+ * last column of a partitioned subplan is the partition of each row. That column is not encoded:
+ * instead, each block has the rows of only one partition.
+ */
 export async function resultBlocks(
   subplan: Subplan,
   stream: ResultStream,
@@ -103,6 +111,7 @@ export function copiedColumn(
     const codes = new Int32Array(rows).map((_, at) => {
       if (view.isNull(from + at)) return -1;
       const text = view.text(from + at);
+      // Consecutive equal strings share one entry. The code is the index of that entry.
       return (text === texts.at(-1) ? texts.length : texts.push(text)) - 1;
     });
     return { kind: 'texts', codes, texts };

@@ -1,6 +1,10 @@
 /**
- * Estimates the cardinality of a kernel's keys that vary within a series, by grouping a sample of
- * the rows.
+ * Estimates how many groups an aggregate will have, by grouping a sample of its rows in memory. The
+ * planner and remote/fragment-runner.ts use that to choose how to run the aggregate. A *kernel*
+ * describes the aggregate: its filters, its GROUP BY keys and its aggregate functions.
+ *
+ * A sample is needed above all for keys that vary within a series, such as a string measure,
+ * because the number of series does not bound their cardinality:
  *
  *     sample   idle idle error idle service      3 values are seen, 2 of them only once
  *
@@ -39,7 +43,10 @@ export interface Sample extends SampledValues {
   readonly step: number;
 }
 
-/** Samples the values of the keys, together with the strings that are counted exactly. */
+/**
+ * Estimates the distinct combinations of the keys that vary within a series and of the strings that
+ * the kernel counts exactly. Returns undefined if there are no such columns, or no sample is taken.
+ */
 export function sampledValues(
   kernel: ScanKernel,
   sources: readonly Split[],
@@ -52,7 +59,10 @@ export function sampledValues(
 /** With fewer series, even a group for each is cheap to merge. */
 const SERIES_MIN = 1000;
 
-/** Estimates the groups that the dimensions among the keys make of many series, if they are few. */
+/**
+ * Estimates the number of groups when many series are grouped by their dimensions or measure name.
+ * Returns undefined unless the sample shows that the groups are few.
+ */
 export function sampledSeriesGroups(
   kernel: ScanKernel,
   sources: readonly Split[],
@@ -65,7 +75,10 @@ export function sampledSeriesGroups(
   return sample && sample.seen < SAMPLE_ROWS / 8 ? 2 * sample.seen : undefined;
 }
 
-/** Groups about `size` rows. Returns undefined if the rows are few or not all in memory. */
+/**
+ * Groups about `size` evenly spaced rows. Returns undefined if the rows are few or not all in
+ * memory, if a key would have to parse strings, or if evaluating a row fails.
+ */
 export function sampleOf(
   kernel: ScanKernel,
   sources: readonly Split[],
@@ -81,7 +94,9 @@ export function sampleOf(
     .flatMap((source) => (source.kind === 'overlap' ? source.tiles : source))
     .flatMap((source) => (source.kind === 'tile' ? sampledSnapshot(source.tile, step) : []))
     .map((tile, place) => ({ ...openTile(thread, { tile, place }, place), ranges: undefined }));
-  // Patterns may take too long for the main thread.
+  // This runs in the main thread, for which regular expressions and string functions may take too
+  // long, so filters that have them are left out. So are semi-joins, whose sub-queries have not
+  // run.
   const seriesFilters = kernel.seriesFilters.filter((filter) => textsParsed(filter) === 0);
   const rowFilters = kernel.rowFilters.filter(
     (filter) => textsParsed(filter) === 0 && filter.kind !== 'in-scan',

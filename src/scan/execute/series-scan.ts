@@ -1,4 +1,8 @@
-/** Runs a scan for a reader that needs its rows by series and in order of time. */
+/**
+ * Reads all inputs of a scan as tiles, in which rows come by series and in order of time. Window
+ * functions and ASOF joins need that order (by-series/open-partitions.ts). Objects that are not
+ * cached are decoded into temporary tiles.
+ */
 
 import { isInMemory, rowsOf, type Scan } from '../../operators/api.ts';
 import type { ReadingThread } from '../read/read-context.ts';
@@ -7,9 +11,10 @@ import { type OpenedTiles, readObjectTiles } from './object-tiles.ts';
 import { openRows } from './open-tiles.ts';
 
 /**
- * Passes on the tiles in memory, and then those of one object after the other. The reader calls
- * their `drop`, and tests the series itself: the filter only spares the decoding of some. It can
- * end the scan by resolving with false.
+ * Calls `use` once with all tiles that are in memory, and then with the tiles of one object after
+ * the other. `use` must call their `drop` to free them. It must also apply the scan's filter, which
+ * serves here only to avoid decoding some series. After an object, it can end the scan by resolving
+ * with false.
  */
 export function scanBySeries(
   scan: Scan,

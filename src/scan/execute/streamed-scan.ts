@@ -1,12 +1,16 @@
 /**
- * Runs a scan of objects as a table that SQL reads. DuckDB's own reader needs the columns of all
- * files before it begins and until it ends, whereas this one fetches them as it goes.
+ * Exposes Parquet objects as a table that SQL reads, and fetches them one at a time. DuckDB's own
+ * Parquet reader needs all files on disk from the start of a query to its end. The planner chooses
+ * this scan instead if they do not fit in the disk cache together, or if the first few rows
+ * suffice.
  *
  *     for each object: pinned and fetched ─► batches of rows ─► queue ─► the engine's vectors
  *                                              └ released after the last one
  *
- * A cursor pins one object at a time, and stops reading while its queue is full. It never waits for
- * another reader, so readers cannot deadlock.
+ * Fetching is asynchronous, but the engine calls a cursor synchronously. A cursor therefore reads
+ * ahead into a queue, and returns SCAN_NOT_READY while that is empty. It stops reading while the
+ * queue is full. It pins one object at a time and never waits for another reader, so readers cannot
+ * deadlock.
  */
 
 import { assertDefined } from '../../base/assert.ts';
@@ -115,7 +119,7 @@ class BatchCursor implements ScanCursor {
   failure: unknown;
   readonly #batches: AsyncGenerator<RowBatch, void>;
   readonly #queue: RowBatch[] = [];
-  /** It reads on while its queue has less than this. */
+  /** The cursor continues to read ahead while its queue has fewer bytes than this. */
   readonly #aheadBytes: number;
   #queuedBytes = 0;
   /** The next row of the first batch in the queue. */

@@ -1,11 +1,15 @@
 /**
- * Exposes the rows of tiles as a table that SQL reads in a query worker.
+ * Exposes the rows of tiles in memory, which are hot rows or cached objects, as a table that SQL or
+ * the root of a plan reads. execute.ts creates one for a `scan` operator.
  *
  *   snapshot descriptors ──► TileCursor (runs of rows, one series each) ──► the engine's vectors
  *
- * Rows that fail the scan's filters are skipped. Columns are filled one by one over all runs of a
- * vector, so a column that SQL does not read costs nothing. Strings are passed as codes of the
- * tile's dictionary. The rows that searches have found in objects follow those of the tiles.
+ * A *run* is a range of consecutive rows of one series. Each call of a cursor selects some runs
+ * whose rows pass the scan's filters, and then copies one column at a time, so a column that is not
+ * read costs nothing. Strings are passed as integer codes of the tile's dictionary.
+ *
+ * If other threads have searched objects for this scan (search/search-rows.ts), the rows that they
+ * have found follow those of the tiles.
  */
 
 import { assertDefined, assertNever } from '../../base/assert.ts';
@@ -82,17 +86,23 @@ export class TileScanSource implements ScanSource {
   }
 }
 
-/** The target size of the strings in the rows of one call, which are all copied. */
+/** The target size of the strings in one call of a cursor, since the engine copies them all. */
 export const CALL_TEXT_BYTES = 2 * 1024 * 1024;
+/** The limit on strings never reduces a call to fewer rows than this. */
 export const CALL_ROWS_MIN = 64;
 const SAMPLED_TEXTS = 32;
 
-/** Returns how many rows with this many string measures to fill at once, judging by a sample. */
+/**
+ * Returns how many rows one call may fill if `columns` string measures are read, so that their
+ * strings take about CALL_TEXT_BYTES. The size of a string is estimated from a sample of the tile's
+ * dictionary.
+ */
 export function textRowsMax({ reader: { dictionary } }: OpenTile, columns: number): number {
   if (columns === 0 || dictionary.size < CALL_ROWS_MIN) return Number.POSITIVE_INFINITY;
   let bytes = 0;
   for (let at = 0; at < SAMPLED_TEXTS; at++) {
-    // The golden ratio spreads the sample evenly, and never keeps step with a number of columns.
+    // Steps of the golden ratio spread the sample evenly. A fixed step could hit the strings of the
+    // same column every time, because the columns of a row add their strings in turn.
     const number = Math.floor(((at * 0.618034) % 1) * dictionary.size);
     bytes += dictionary.utf8(Math.min(number, dictionary.pageOf(number).until - 1)).length;
   }

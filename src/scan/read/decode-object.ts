@@ -1,13 +1,23 @@
 /**
- * Decodes objects of the magnetic store into tiles: a whole object for the object cache, the rows
- * that one statement requests or one write may conflict with, or the last row of each series for
- * the last-value cache.
+ * Decodes Parquet objects into tiles, the layout of hot rows, in which each series can be read in
+ * order of time.
+ *
+ *     decodeObject()      a whole object for the object cache, or the rows with which one write may
+ *                         conflict
+ *     extractRows()       the rows that one statement requests
+ *     extractLastRows()   the last row of each series, for the last-value cache
+ *
+ * Each of them first lists the series and their *stretches*, which are ranges of row positions in
+ * the file, and then copies those rows column by column:
  *
  *     object ──► its series, in order ─────────────────┐
  *            └─► its rows, in order, projected columns ┴──► SealedTile ──► image
  *
- * The summary lists the series and their row counts. Without one, the key columns are read.
- * If an object has a deletion list, both describe its base file, and the deleted rows are skipped.
+ * An object's rows are sorted by series and time. Its *summary* has a *cell* for each series and
+ * span of time, in the same order and with a row count, so adding up the counts gives the position
+ * of any cell. Without a summary, the series are found in the key columns (dimensions and measure
+ * name). If an object has a deletion list, both describe its base file, and the deleted rows are
+ * skipped.
  */
 
 import { assert, assertDefined } from '../../base/assert.ts';
@@ -74,6 +84,7 @@ interface DecodeOptions extends Reading {
   readonly memory?: { readonly slabs: Slabs; readonly lent: LentMemory } | undefined;
 }
 
+/** Decodes the object, or with `points` a part of it, into a tile image for another thread. */
 export async function decodeObject(
   object: ObjectPart,
   { memory, ...options }: DecodeOptions = {},
@@ -95,8 +106,9 @@ export async function decodeObject(
 }
 
 /**
- * Decodes the rows around the points. Many writes may do this at once, so it builds only their
- * series, and returns an image that is no larger than their rows.
+ * Decodes the rows near the *points*, which are the series and times of a write. Many writes may do
+ * this at once, so it builds only their series, and returns an image that is no larger than their
+ * rows.
  */
 async function decodePoints(
   object: CachedObject,
@@ -128,6 +140,7 @@ function cellsWith(points: Points, summary: ObjectSummary, object: CachedObject)
   const spansOf = (times: readonly bigint[]) =>
     new Set(times.map((time) => Number(floorDiv(time, spanNanos))));
   const spansByHash = new Map([...points].map(([hash, times]) => [hash, spansOf(times)]));
+  // Computes seriesHashOf() for all series, one key column at a time.
   const hashes = new Int32Array(measureNames.codes.length);
   for (const [id, { codes, texts }] of [[MEASURE_NAME_ID, measureNames] as const, ...dimensions]) {
     const ofTexts = texts.map((text) => keyHashOf(id, text));
@@ -226,8 +239,9 @@ async function seriesOf(
 }
 
 /**
- * Resolves with the result of seriesStarts() and the ascending numbers of the series to read, or
- * with undefined to give up.
+ * Chooses series of an object without a summary. Resolves with `starts`, the first row of each
+ * series followed by the end of the last, and the ascending numbers of the series to read. It
+ * resolves with undefined to give up.
  */
 type ChooseSeries = (
   file: ObjectReader,
@@ -331,7 +345,7 @@ interface ExtractOptions extends Pick<Reading, 'signal'> {
   readonly hasVersions?: boolean;
   /** Series that fail these filters may be left out. */
   readonly seriesFilters?: readonly SeriesFilter[];
-  /** The most series to build of an object without a summary. */
+  /** The reading gives up if an object without a summary has more matching series than this. */
   readonly seriesMax?: number | undefined;
 }
 

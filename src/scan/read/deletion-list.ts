@@ -1,6 +1,10 @@
 /**
- * Applies a deletion list (positional deletes), and the visibility that a snapshot has given an
- * object, to the row ranges decoded from a base file:
+ * Removes the rows that a reader must not see from the ranges of rows (*stretches*) that it is
+ * about to read from an object. object-scan.ts and decode-object.ts call it.
+ *
+ * A DELETE may leave a Parquet file, the *base*, unchanged, and store the positions of the deleted
+ * rows in a *deletion list*. A snapshot may also hide uncommitted rows (select/visible-tiles.ts).
+ * Both kinds are cut out of the ranges, and the row count of each series is reduced:
  *
  *     series      ├── a: 6 rows ──┤├─ b: 4 ─┤        ├ a: 4 ┤ ├ b: 3 ┤
  *     ranges      [0 ...................... 10)  ──►  [0, 2) [4, 9)
@@ -44,6 +48,7 @@ export async function withoutDeletedRows<Series extends Pick<SealedSeries, 'rows
   return isExcluded ? without(extract, runsOf(isExcluded)) : extract;
 }
 
+/** Returns the ranges in which the flags are 1. */
 function runsOf(flags: Uint8Array): readonly RowPositionRange[] {
   const runs: RowPositionRange[] = [];
   for (let from = flags.indexOf(1); from >= 0; from = flags.indexOf(1, runs.at(-1)!.until)) {
@@ -53,7 +58,7 @@ function runsOf(flags: Uint8Array): readonly RowPositionRange[] {
   return runs;
 }
 
-/** `gaps` must be in ascending order. */
+/** Cuts `gaps`, which must be ascending, out of the stretches. Series without rows are dropped. */
 function without<Series extends Pick<SealedSeries, 'rows'>>(
   { series, stretches }: SeriesRanges<Series>,
   gaps: readonly RowPositionRange[],

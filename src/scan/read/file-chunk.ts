@@ -1,4 +1,8 @@
-/** Presents the values of one column in one row group of a file as vectors. */
+/**
+ * Decodes one column of one row group (a *chunk*) from a Parquet file into pooled buffers.
+ * row-group-reader.ts creates it for a column that is not in the column cache. Operators read it in
+ * *vectors* of up to 1,024 rows, which are ranges of the decoded array and need no copy.
+ */
 
 import { ROW_BYTES, type RowGroup, type RowRange } from '../../codecs/parquet/api.ts';
 import { type ObjectReader, returnBuffer, takeBuffer } from '../../magnetic/api.ts';
@@ -39,12 +43,17 @@ export class FileChunk implements ColumnChunk {
     return true;
   }
 
-  /** Only the dictionary may be read afterwards, and release() must not follow. */
+  /**
+   * Returns the values' buffer to the pool. Only the dictionary may be read afterwards, and
+   * release() must not follow.
+   */
   releaseValues(): void {
     returnBuffer(this.#buffers[0]!);
   }
 
-  /** Neither the values nor the dictionary may be read afterwards. */
+  /**
+   * Returns all buffers to the pool. Neither the values nor the dictionary may be read afterwards.
+   */
   release(): void {
     for (const buffer of this.#buffers) returnBuffer(buffer);
   }

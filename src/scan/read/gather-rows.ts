@@ -1,4 +1,11 @@
-/** Copies the selected rows of a row group out of its columns, and into those of a result. */
+/**
+ * Copies the rows of an object's row group that pass a scan's filter, for scans that return rows
+ * instead of aggregating them (execute/streamed-scan.ts and execute/search/found-rows.ts).
+ *
+ *     passingRows()   applies the filter, and lists the positions of the rows that pass
+ *     gather()        copies one column at those positions into a dense array
+ *     fillFrom()      copies a range of that array into a column of the engine or of a result
+ */
 
 import { CHUNK_ROWS_MAX } from '../../base/limits/store.ts';
 import { type ScanColumn, type ScanDictionary, scanDictionary } from '../../engine/api.ts';
@@ -10,7 +17,10 @@ import { NO_DICTIONARY, NO_INTS, Vector } from '../kernel/rows/vector.ts';
 import type { GroupScan } from './object-scan.ts';
 import type { RowGroupReader } from './row-group-reader.ts';
 
-/** A negative code is NULL. The dictionary is valid for as long as the reader keeps the column. */
+/**
+ * Strings as indexes into a dictionary, where a negative code is NULL. The dictionary is valid for
+ * as long as the RowGroupReader keeps the column.
+ */
 export interface GatheredCodes {
   readonly kind: 'codes';
   readonly codes: Int32Array;
@@ -35,6 +45,10 @@ export function passingRows(scan: GroupScan, first?: Prefilter): Int32Array {
   return positions.subarray(0, count);
 }
 
+/**
+ * Copies a column's values at these ascending positions. A string becomes one 32-bit code, a
+ * boolean one byte, and any other value two 32-bit halves.
+ */
 export function gather(
   reader: RowGroupReader,
   column: StoredColumn,
@@ -48,6 +62,7 @@ export function gather(
   const flags = new Uint8Array(ints.buffer);
   let isNull: Uint8Array | undefined;
   for (let from = 0, until = 0; from < rows; from = until) {
+    // Each iteration handles the positions in one vector, an aligned range of CHUNK_ROWS_MAX rows.
     const first = positions[from]! & -CHUNK_ROWS_MAX;
     while (until < rows && positions[until]! < first + CHUNK_ROWS_MAX) until++;
     const hasValues = chunk?.locate(first, cells) === true;

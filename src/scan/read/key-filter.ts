@@ -1,4 +1,9 @@
-/** Tests the series of an object by its key columns, before any of them is built. */
+/**
+ * Applies a condition on dimensions or the measure name to the series of an object that has no
+ * summary to list them. decode-object.ts passes the position of each series' first row, and only
+ * the columns of the condition are read there. The full keys of the series that fail are thus never
+ * built.
+ */
 import { type ObjectReader, readKeyAt } from '../../magnetic/api.ts';
 import { keyColumnOf, type SeriesFilter } from '../../operators/api.ts';
 import { matcherOf } from '../kernel/rows/text-test.ts';
@@ -16,6 +21,8 @@ export async function mayPass(
         passes[at]! |= own;
     return passes;
   }
+  // readKeyAt() calls back only for values that are not NULL, so the initial value is the result
+  // for NULL. Conditions other than these two kinds are not evaluated, and all rows may pass.
   if (filter.kind !== 'text') passes.fill(1);
   if (filter.kind !== 'text' && filter.kind !== 'is-null') return passes;
   const matches = filter.kind === 'text' ? matcherOf(filter.condition) : () => false;

@@ -1,4 +1,11 @@
-/** Reads the series of an object one after the other, with only one row group in memory. */
+/**
+ * Reads the series of a Parquet object one after the other, with only one decoded row group in
+ * memory. PromQL uses it (promql/storage/scanned-series.ts) to avoid decoding a whole object at
+ * once.
+ *
+ * The rows of an object are sorted by series and time, so the caller selects rows by *stretches*:
+ * ranges of row positions in the file, which locateSeries() in decode-object.ts finds.
+ */
 import { type DecodedChunk, ROW_BYTES, type RowGroup } from '../../codecs/parquet/api.ts';
 import { ObjectReader, returnBuffer, takeBuffer } from '../../magnetic/api.ts';
 import type { SealedSeries } from '../../memory/api.ts';
@@ -10,7 +17,10 @@ export interface PlacedSeries extends SealedSeries {
   readonly stretches: readonly RowPositionRange[];
 }
 
-/** Gives each series its own rows. */
+/**
+ * Divides the stretches among the series. For series of 3 and 4 rows and the stretches [0, 5) and
+ * [8, 10), the first series gets [0, 3), and the second [3, 5) and [8, 10).
+ */
 export function* placedSeries({ series, stretches: all }: SeriesRanges): Iterable<PlacedSeries> {
   let [next, from] = [0, 0];
   for (const { definition, rows } of series) {
@@ -27,7 +37,9 @@ export function* placedSeries({ series, stretches: all }: SeriesRanges): Iterabl
   }
 }
 
-/** Receives the vectors of the fields, and a range of their rows. */
+/**
+ * Receives the decoded columns of a row group, one for each field, and the rows to read in them.
+ */
 export type RowsVisitor = (vectors: readonly DecodedChunk[], from: number, until: number) => void;
 
 interface NeededGroup {
@@ -51,7 +63,10 @@ export class ObjectCursor {
     this.#memory = fields.map(() => takeBuffer(rows * ROW_BYTES));
   }
 
-  /** Lends `use` a cursor for these ascending stretches. */
+  /**
+   * Fetches the row groups with these stretches, which must be ascending, and calls `use` with a
+   * cursor. The cursor is valid until `use` has finished.
+   */
   static with(
     { base, path }: CachedObject,
     wanted: { readonly fields: readonly number[]; readonly stretches: readonly RowPositionRange[] },
@@ -76,7 +91,7 @@ export class ObjectCursor {
     return ObjectReader.with(base?.path ?? path, read, { ...files, parts: {} });
   }
 
-  /** The stretch must follow those that have been read. */
+  /** Calls `visit` for each row group of a stretch, which must follow those read before. */
   read({ from, until }: RowPositionRange, visit: RowsVisitor): void {
     for (let row = from; row < until; ) {
       for (; this.#groups[this.#at]!.group.until <= row; this.#at++) this.#vectors = undefined;

@@ -1,11 +1,15 @@
 /**
- * Finds the rows of an object that pass the filters of a scan, as vectors for any operator.
+ * Scans one Parquet object, row group by row group, for aggregates, searches and streamed scans
+ * (execute/). The rows that pass the scan's filter reach the operator in *vectors* of up to 1,024
+ * rows. Each step avoids work for the next:
  *
- *     select   the summary narrows the rows to ranges, deleted and rewritten rows cut holes into
- *              them, and Bloom filters rule out row groups
- *     fetch    the columns of the remaining row groups, if the file may lack them
- *     read     columns from the cache or the file, one row group at a time (row-group-reader.ts)
- *     filter   zone maps decide whole vectors, and conditions narrow the selection of the others
+ *     select   The object's summary, which lists its series and their times, narrows the rows to
+ *              ranges. Deleted rows and those that were written again are cut out of the ranges,
+ *              and Bloom filters rule out row groups.
+ *     fetch    The needed columns of the remaining row groups are downloaded if necessary.
+ *     read     Columns come from the column cache or the file (row-group-reader.ts).
+ *     filter   The minimum and maximum of a column accept or reject whole vectors where possible.
+ *              In the other vectors, the conditions are tested row by row.
  */
 
 import { CHUNK_ROWS_MAX } from '../../base/limits/store.ts';
@@ -51,10 +55,13 @@ export class GroupScan {
     this.#filters = filters;
   }
 
-  /** Passes the operator each vector in which a row passes. */
+  /**
+   * Passes the operator each vector in which a row passes. `first` is tested before the filters.
+   */
   feed(operator: { add(rows: VectorRows): void }, first?: Prefilter): void {
     const rows = new VectorRows(this.reader);
     for (const { from, until } of this.rows.ranges) {
+      // Vectors begin at multiples of CHUNK_ROWS_MAX, so `from` is rounded down to one.
       for (let start = from & -CHUNK_ROWS_MAX; start < until; start += CHUNK_ROWS_MAX) {
         rows.moveTo(start, Math.max(0, from - start), Math.min(CHUNK_ROWS_MAX, until - start));
         if (first?.narrow(rows) !== false && this.#filters.test(rows)) operator.add(rows);
@@ -63,9 +70,11 @@ export class GroupScan {
   }
 }
 
-/** What is read of an object. No other columns may be. */
+/**
+ * Describes what a scan reads of an object. Other columns are not fetched, and must not be read.
+ */
 export interface ObjectScan extends ScannedColumns {
-  /** Leaves out further row groups. */
+  /** If present, the row groups for which it returns false are skipped. */
   readonly isNeeded?: (group: RowGroup) => boolean;
   /** Whether each row group is fetched only when it is reached. */
   readonly isLimited?: boolean | undefined;
@@ -117,6 +126,10 @@ export async function* scanObject(
   }
 }
 
+/**
+ * Returns the row groups that have rows in the ranges. If several threads divide the object, they
+ * are cut into `of` consecutive parts, and only the `nth` is returned.
+ */
 function groupsIn(
   groups: readonly RowGroup[],
   ranges: readonly RowRange[],
@@ -128,7 +141,10 @@ function groupsIn(
     .filter((_, at, { length }) => Math.floor((at * of) / length) === nth);
 }
 
-/** Resolves with the rows to read, and the conditions on series that they still have to pass. */
+/**
+ * Resolves with the ranges of rows to read, and the conditions on series that those rows still have
+ * to pass. No conditions remain if the summary has been used, which is tried if `isNarrowed`.
+ */
 async function selectRows(
   { seriesFilters }: Filter,
   { resident: object, rows: request }: ObjectSplit,

@@ -1,4 +1,7 @@
-/** What a read needs of its thread and of its statement. */
+/**
+ * Defines the two arguments that all code which reads tiles and objects is given: ReadingThread has
+ * the memory and caches of the current thread, and ReadContext belongs to the current statement.
+ */
 import type { Engine } from '../../engine/api.ts';
 import { type FetchFile, type FileAccess, SummaryCache } from '../../magnetic/api.ts';
 import type { Slabs } from '../../memory/api.ts';
@@ -7,13 +10,20 @@ import type { OrdinalCache } from '../kernel/texts/ordinal-cache.ts';
 import type { TileDictionaries } from './tile-dictionaries.ts';
 /** State shared by all reads in one thread. */
 export interface ReadingThread {
-  /** Only query workers have one. Other threads serve connections, and must not wait for files. */
+  /**
+   * The DuckDB engine, which only query workers have. Other threads serve connections, and must not
+   * wait for files.
+   */
   readonly engine: Engine | undefined;
+  /** The shared memory that holds the tiles and the cached columns of this process. */
   readonly slabs: Slabs;
   readonly dictionaries: TileDictionaries;
   /** Caches summaries across statements. Without it, each summary is read every time. */
   readonly summaries?: SummaryCache;
-  /** Without it, each statement maps the codes of its strings to ordinals again. */
+  /**
+   * Caches the small integers by which aggregates identify strings (scan-ordinals.ts). Without it,
+   * each statement computes them again.
+   */
   readonly ordinals?: OrdinalCache;
 }
 
@@ -23,7 +33,7 @@ export interface ReadContext {
   turn(): Promise<void>;
   /** Interrupts the engine, and the decoding of objects. */
   readonly signal: AbortSignal;
-  /** Present if the files of the objects may lack some parts. */
+  /** Downloads parts of an object's file. It is present if local files may be incomplete. */
   readonly fetch?: FetchFile | undefined;
   /** Present for EXPLAIN ANALYZE. A scan adds what it reads to it. */
   readonly meter?: Reading | undefined;
@@ -31,6 +41,7 @@ export interface ReadContext {
 
 export type Files = FileAccess & { readonly summaries: SummaryCache };
 
+/** Returns what is needed to read objects. A thread without a summary cache gets one of size 0. */
 export function filesOf(
   { summaries = new SummaryCache(0) }: Pick<ReadingThread, 'summaries'>,
   { fetch }: Pick<ReadContext, 'fetch'>,

@@ -1,6 +1,7 @@
 /**
- * Computes an entry of the last-value cache in a query worker: the newest row of each series in a
- * set of objects. It starts from the previous entry, so its cost depends on what has changed.
+ * Computes an entry of the last-value cache (cache/last-value-cache.ts) in a query worker: the
+ * newest row of each series in a set of objects. It starts from the previous entry, so its cost
+ * depends on which objects have been *added* and *removed* since. The others are *kept*.
  *
  *     previous rows ─┬ not in the time range of a removed object ─► kept
  *                    └ the others ─► discarded; kept objects are searched for their series,
@@ -22,8 +23,9 @@ import type { ReadContext, ReadingThread } from './read-context.ts';
 export interface LastRowsRequest {
   readonly kind: 'last-rows';
   readonly table: TableId;
-  /** The newest rows of the kept and the removed objects. */
+  /** The previous entry: the newest rows of the kept and the removed objects. */
   readonly previous: SnapshotDescriptor | undefined;
+  /** The time ranges of the removed objects. */
   readonly removed: readonly TimeSpan[];
   /** May be left empty if no object is removed. */
   readonly kept: readonly CachedObject[];
@@ -63,7 +65,10 @@ function newestFirst(objects: readonly CachedObject[]): readonly CachedObject[] 
   return objects.toSorted((a, b) => Number(b.maxTime - a.maxTime));
 }
 
-/** No kept object has a row of the series that is newer than the discarded one. */
+/**
+ * Whether a kept object may have the new last row of a series whose previous one was discarded.
+ * That row was the newest, so the object's rows of the series are no later than its time.
+ */
 function mayReplace(kept: CachedObject, { series, time }: SkippedRow, rows: LastRows): boolean {
   return kept.minTime <= time && rows.isNewest(series, kept.maxTime < time ? kept.maxTime : time);
 }

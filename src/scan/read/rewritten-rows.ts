@@ -1,6 +1,10 @@
 /**
- * Finds the rows of an object that late rows have written again, from its series and times alone.
- * A scan skips them like deleted rows, and only they are deduplicated (rewritten-tile.ts).
+ * Finds the rows of an object that have been written again: those for which a *late row* in memory
+ * has the same series and time. It needs only the object's list of series and its time column.
+ *
+ * This avoids deduplicating a whole object because of a few late rows. object-scan.ts skips the
+ * rows found here like deleted ones, and rewritten-tile.ts copies them, so that only they are
+ * deduplicated.
  *
  *     object      ├─ a: t1 t2 t3 t5 ─┤├─ b: t1 t2 ─┤
  *     late rows            t2   t4              t2      ──►  the positions 1 and 5
@@ -50,7 +54,7 @@ export class RewrittenRows {
     return new RewrittenRows(series);
   }
 
-  /** Returns those among some rows, in file order. The reader must be at their row group. */
+  /** Returns the rewritten rows within these ranges. The reader must be at their row group. */
   among({ group, ranges }: GroupRows, reader: RowGroupReader): readonly RewrittenRow[] {
     const found: RewrittenRow[] = [];
     for (let [at, next] = [0, 0]; at < ranges.length && next < this.#series.length; ) {
@@ -64,7 +68,7 @@ export class RewrittenRows {
     return found;
   }
 
-  /** Returns the other rows. */
+  /** Returns the ranges without the rewritten rows. */
   without(rows: GroupRows, reader: RowGroupReader): GroupRows {
     const holes = this.among(rows, reader);
     const ranges: RowRange[] = [];
@@ -79,9 +83,11 @@ export class RewrittenRows {
     return { ...rows, ranges: ranges.filter(({ from, until }) => from < until) };
   }
 
+  /** Adds to `found` those of `rows`, which belong to one series, whose time is also a late one. */
   #match(late: LateSeries, rows: RowRange, reader: RowGroupReader, found: RewrittenRow[]): void {
     const { times, definition: series } = late;
     const cells = this.#cells;
+    // Columns are read in vectors that begin at multiples of CHUNK_ROWS_MAX, hence the rounding.
     for (let first = rows.from & -CHUNK_ROWS_MAX; first < rows.until; first += CHUNK_ROWS_MAX) {
       cells.locate(reader, first, TIME);
       const { buffer, byteOffset } = cells.ints;
@@ -97,7 +103,7 @@ export class RewrittenRows {
   }
 }
 
-/** Returns the times of the late rows within those of the object, by the keys of their series. */
+/** Returns the times of the late rows that lie in the object's time range, by series key. */
 function lateTimes({ late = [], resident }: ObjectSplit, slabs: Slabs) {
   const bySeries = new Map<string, bigint[]>();
   for (const tile of late) {

@@ -1,4 +1,12 @@
-/** Copies the rows that scans of an object skip (rewritten-rows.ts) into a tile of this thread. */
+/**
+ * Copies the rows of an object that have been written again (rewritten-rows.ts) into a small tile
+ * in this thread's memory. The scan of the object skips those rows. execute/open-tiles.ts instead
+ * deduplicates this tile with the later rows, because the version in the object may still be the
+ * one that wins.
+ *
+ * A first pass finds the rows from the time column. A second copies their times, measures and
+ * versions, from only the row groups that have any.
+ */
 
 import { CHUNK_ROWS_MAX } from '../../base/limits/store.ts';
 import { ALL_TIMES, type StoredType } from '../../base/types.ts';
@@ -16,7 +24,7 @@ interface FoundGroup extends GroupRows {
   readonly found: readonly RewrittenRow[];
 }
 
-/** Resolves with undefined if there are none. The object must have no deletion list. */
+/** Resolves with undefined if no row was written again. The object must have no deletion list. */
 export async function rewrittenTile(
   source: ObjectSplit,
   slabs: TileReader['slabs'],
@@ -70,6 +78,7 @@ function seriesIn(groups: readonly FoundGroup[]) {
   return Array.from(counts, ([definition, rows]) => ({ definition, rows }));
 }
 
+/** Appends to the tile the values that one column has in these rows of the current row group. */
 function copy(
   stored: RowGroupReader,
   column: KernelColumn,
@@ -87,7 +96,7 @@ function copy(
   }
 }
 
-/** All cells of eight bytes are copied as integers. */
+/** Adapts a vector to SealedTile.fill(). All values of eight bytes are copied as integers. */
 function vectorOf(cells: Vector, type: StoredType, isAbsent: boolean): SealedCells {
   const { ints, bytes, dictionary } = cells;
   const [allValid, isNull] = [!isAbsent, () => isAbsent];

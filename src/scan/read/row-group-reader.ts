@@ -1,7 +1,10 @@
 /**
- * Presents the row groups of an object to operators, one after the other. Each column comes from
- * the column cache or else from the file, when an operator first asks for it. A row group in which
- * no row passes a filter therefore costs only that filter's column.
+ * Gives operators the columns of a Parquet object, one row group after the other. object-scan.ts
+ * moves it from group to group. A *chunk* is the values of one column in one row group.
+ *
+ * Each chunk comes from the column cache (PackedChunk) or else is decoded from the file
+ * (FileChunk), when an operator first asks for it. A row group in which no row passes a filter
+ * therefore costs only that filter's column.
  */
 
 import type { ChunkLocation, RowGroup, RowRange } from '../../codecs/parquet/api.ts';
@@ -31,8 +34,9 @@ export interface GroupRows {
 interface Field {
   /** -1 if the object does not have the column. */
   readonly id: number;
+  /** Present if the column is in the column cache. */
   readonly packed: PackedChunk | undefined;
-  /** These belong to the current row group. */
+  /** This field and `decoded` belong to the current row group. */
   location: ChunkLocation | undefined;
   decoded: FileChunk | undefined;
 }
@@ -50,7 +54,7 @@ export class RowGroupReader implements OpenRowGroup {
   readonly #file: ObjectReader;
   readonly #times: ZoneMap;
   readonly #byId = new Map<number, Field>();
-  /** A kernel may describe one column by several objects. */
+  /** Finds a field by object identity. Several StoredColumn objects may name the same field. */
   readonly #byColumn = new Map<StoredColumn, Field>();
   readonly #meter: Reading | undefined;
   #rows: GroupRows | undefined;
@@ -67,7 +71,7 @@ export class RowGroupReader implements OpenRowGroup {
     this.#times = { bounds: [Number(this.minTime), Number(this.maxTime)], nulls: 'none' };
   }
 
-  /** Only these rows may be read. */
+  /** Moves to a row group. Only the given rows of it may be read. */
   moveTo(rows: GroupRows): void {
     this.#rows = rows;
     for (const field of this.#byId.values()) this.#enter(field);
@@ -86,6 +90,11 @@ export class RowGroupReader implements OpenRowGroup {
     return field.decoded;
   }
 
+  /**
+   * Returns the bounds of the values, and whether there are NULLs, for the vector that begins at
+   * row `first`. Only cached columns have them for each vector. Otherwise those of the row group
+   * are used, or for the time those of the object.
+   */
   zoneOf(column: StoredColumn, first: number): ZoneMap {
     const { packed, location } = this.#fieldOf(column);
     if (packed !== undefined) return packed.zoneOf(first);
@@ -98,7 +107,10 @@ export class RowGroupReader implements OpenRowGroup {
     release(this.#fieldOf(column));
   }
 
-  /** Like release(), but the column's dictionary stays valid. Returns the size of its values. */
+  /**
+   * Like release(), but the column's dictionary stays valid. Returns the uncompressed size of the
+   * column in this row group.
+   */
   detach(column: StoredColumn): number {
     const field = this.#fieldOf(column);
     field.decoded?.releaseValues();

@@ -1,4 +1,8 @@
-/** Caches the decoded strings of tiles within one thread, so that queries share them. */
+/**
+ * Caches the decoded strings of tiles within one thread, so that queries share them. A tile stores
+ * each distinct string once, as UTF-8 in shared memory, and its rows refer to it by an integer
+ * *code*. Without this cache, every query would decode the same dimension values again.
+ */
 import { LRUCache } from 'lru-cache';
 import type { Utf8Span } from '../../base/bytes/utf8-span.ts';
 import type { ScanDictionary } from '../../engine/api.ts';

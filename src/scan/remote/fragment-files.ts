@@ -1,9 +1,14 @@
 /**
- * Fetches the files of one request's fragments, in their order, as the disk cache has room.
+ * Fetches the Parquet files that the fragments of one request read, in the order of the fragments
+ * and as the disk cache has room. A *fragment* is the part of a query that one worker thread runs.
+ * fragment-runner.ts creates one instance for each request. To *pin* a file is to keep it in the
+ * disk cache.
  *
- * Until its parts have arrived, a file reserves the size of its whole object. A fragment that does
- * not fit therefore waits for the files of the earlier ones, which frees most of that. It must not
- * overtake them either: it would then read without any room ahead, while their files lie idle.
+ * Until the requested parts of a file have arrived, it reserves the size of its whole object. A
+ * fragment whose files do not fit therefore waits for the files of earlier fragments to arrive,
+ * which frees most of that space. Fragments also pin their files in order. One that overtook
+ * earlier ones would have to read without room to prefetch, while their files occupy the cache
+ * unread.
  */
 import type { FileRead, MagneticStore, PinObject, Requester } from '../../magnetic/api.ts';
 
@@ -12,8 +17,9 @@ type Store = Pick<MagneticStore, 'fits' | 'withFiles' | 'borrow'>;
 export class FragmentFiles {
   readonly #magnetic: Store;
   readonly #requester: Requester;
-  /** These resolve when all fragments so far have pinned their first files, and have got them. */
+  /** Resolves when all fragments so far have pinned their first files. */
   #pinned: Promise<unknown> = Promise.resolve();
+  /** Resolves when those files have also been downloaded. */
   #arrived: Promise<unknown> = Promise.resolve();
 
   constructor(magnetic: Store, requester: Requester) {
@@ -21,7 +27,7 @@ export class FragmentFiles {
     this.#requester = requester;
   }
 
-  /** Keeps files on disk for as long as `read` takes, for DuckDB. They have to fit. */
+  /** Keeps files on disk while `read` runs, for DuckDB to read. They must all fit in the cache. */
   async pinning<T>(files: readonly FileRead[], read: () => Promise<T>): Promise<T> {
     if (files.length === 0) return await read();
     const held = this.#magnetic.borrow(files.map(({ object }) => object));
@@ -35,7 +41,10 @@ export class FragmentFiles {
     }
   }
 
-  /** The objects must be held by the statement that has sent the fragment. */
+  /**
+   * Calls `read` when the first files of the next fragment have arrived. The statement that has
+   * sent the fragment must hold the objects, so that they are not deleted.
+   */
   async read<T>(
     files: readonly FileRead[],
     read: (pinObject: PinObject | undefined) => Promise<T>,

@@ -1,10 +1,12 @@
 /**
- * Runs fragments in this process, for local statements and for other processes. It opens their
- * sources and dispatches them to query workers.
+ * Runs *fragments*, the parts of a query below an exchange, in this process. They come from local
+ * statements and from other processes (send-fragments.ts). This file opens their sources, which may
+ * be generations (the hot rows of a tile), Parquet objects or tiles, and dispatches them to the
+ * query worker threads.
  *
- *     generations ─► caught up, and known? ─► snapshots, all in one tick ───┐
- *     objects ─► in a cache, or else their parts fetched ───────────────────┼─► groups, or rows
- *     tiles that the statement has opened ──────────────────────────────────┘
+ *     generations ─► wait for the WAL ─► snapshots, all taken synchronously ─┐
+ *     objects ─► find them in a cache, or else fetch the needed parts ───────┼─► groups, or rows
+ *     tiles that the statement has already opened ───────────────────────────┘
  *
  * A fragment takes no worker until its first files have arrived.
  *
@@ -114,6 +116,7 @@ interface OpenFragment {
 interface RequestContext {
   readonly account: string | undefined;
   readonly signal: AbortSignal;
+  /** Limits the fragments of this request that are running or waiting for a worker. */
   readonly permits: Semaphore;
   readonly files: FragmentFiles;
 }
@@ -168,6 +171,8 @@ export class FragmentRunner {
       if (results[0] && traffic.waitMs > 0) results[0] = { ...results[0], traffic };
       return hasGivenUp ? { kind: 'too-many' } : { kind: 'read', results };
     } catch (error) {
+      // Once a fragment has given up, the others are aborted, and their errors are only a result of
+      // that.
       const isCaused = hasGivenUp;
       controller.abort();
       requester.cancel();
@@ -181,8 +186,9 @@ export class FragmentRunner {
   }
 
   /**
-   * Checks that this process knows all the generations, and has applied their shards' WALs as far
-   * as the query requires.
+   * Waits until this process knows all the generations, and has applied their shards' WALs as far
+   * as the query requires. Returns `gone` if a generation no longer exists, and `missing` if this
+   * process does not hold a shard or lags behind, so that another member should be asked.
    */
   async #stateOf(
     { due, fragments }: FragmentsRequest,
@@ -248,14 +254,15 @@ export class FragmentRunner {
     }
   }
 
+  /** Runs a fragment in a query worker, once the limits on concurrency allow it. */
   #inThread(
     fragment: Subtree,
     { signal, permits, account }: RequestContext,
     pinObject?: PinObject,
   ): Promise<FragmentResult | undefined> {
     const { clock, metrics } = this.#options;
-    // The PromQL of a local query yields to other statements, as the query itself would. Small
-    // fragments must not wait for it.
+    // A PromQL task of a local query takes no permit of `#threads`. It yields to other statements
+    // in its worker, as the query itself would, so small fragments need not wait for it to end.
     if (fragment.kind === 'subplan' && 'task' in fragment.program && fragment.reader === undefined)
       return permits.run(() => this.#options.read(fragment, signal, pinObject));
     const run = () => {
@@ -305,8 +312,9 @@ function joined(all: readonly (FragmentResult | undefined)[]): FragmentResult | 
 }
 
 /**
- * Returns the ids of the statements whose hot rows the fragment must not have, or undefined if its
- * position is too old. All its generations belong to one scan.
+ * Returns the ids of the statements that had not committed at the position of the query's snapshot,
+ * whose hot rows must be hidden. Returns undefined if the catalog no longer remembers that
+ * position. All generations of a fragment belong to one scan, so the first one is representative.
  */
 function uncommittedIn(
   fragment: Subtree,
@@ -319,7 +327,11 @@ function uncommittedIn(
   return ended && [...insertsInto(catalog.state.inserts, asOf.table), ...ended].map(({ id }) => id);
 }
 
-/** Separates the generations that are aggregated locally from those whose rows are sent. */
+/**
+ * Takes a snapshot of each generation of a fragment, and separates those that are aggregated here
+ * from those whose raw rows are sent. Rows are sent if the fragment is a plain scan, if they may
+ * need deduplication, if they are few, or if they would make too many groups.
+ */
 function openHot(
   fragment: Subtree,
   hiddenLoads: readonly string[] | undefined,
@@ -362,6 +374,7 @@ function generationsOf(fragment: Subtree): readonly GenerationSplit[] {
   return scanOf(fragment).splits.filter((split) => split.kind === 'generation');
 }
 
+/** Estimates the work as a number of values: the time, version and measures of each row. */
 function cellsOf(hot: readonly OpenGeneration[]): number {
   return sumOf(
     hot,

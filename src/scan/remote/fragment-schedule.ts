@@ -1,9 +1,13 @@
 /**
- * Decides which process runs which of a statement's fragments over objects, and when. Any process
- * can run them, and the first result counts.
+ * Decides which process of a cluster runs which of a statement's *fragments* (parts of the query)
+ * over objects, and when. It only keeps the state: send-fragments.ts starts what next() returns,
+ * and reports the outcomes. Any process can run such a fragment, and the first result counts.
  *
- *     waiting ─► its own process ─ failed ─► the next one ─ … ─► this process
- *                      └ overdue ─► also one that is idle
+ *     waiting ─► the planned process ─ failed ─► the next one ─ … ─► this process
+ *                       └ overdue ─► also one that is idle (a *hedged* request)
+ *
+ * Unless it is one of the listed readers, the statement's own process runs a fragment only if all
+ * others have failed, or if none has answered for a while.
  */
 import {
   FRAGMENTS_PER_PROCESS_MAX,
@@ -36,8 +40,9 @@ interface Task {
 
 export class FragmentSchedule {
   readonly #tasks = new Map<Subtree, Task>();
+  /** The number of this statement's fragments that each process is running. */
   readonly #loads: Map<string, number>;
-  /** The processes that have failed or been overtaken. They are asked last. */
+  /** The processes that have failed, or were slower than a later attempt. They are asked last. */
   readonly #avoided = new Set<string>();
   readonly #durationsMs: number[] = [];
   readonly #startMs: number;
@@ -63,7 +68,10 @@ export class FragmentSchedule {
     return this.#tasks.size === 0;
   }
 
-  /** Returns what has to be started now. */
+  /**
+   * Returns the assignments to start: first the fragments that no process is running, and then an
+   * overdue fragment for each idle process.
+   */
   next(nowMs: number): readonly Assignment[] {
     const started: Assignment[] = [];
     const tasks = [...this.#tasks.values()];
@@ -89,7 +97,10 @@ export class FragmentSchedule {
     return started;
   }
 
-  /** The caller ends the statement instead if this process has failed. */
+  /**
+   * Makes the fragment available to the next process. It is not called if this process itself has
+   * failed, because the caller then ends the statement.
+   */
   failed(assignment: Assignment): void {
     const task = this.#tasks.get(assignment.fragment)!;
     task.running = task.running.filter((each) => each !== assignment);
@@ -97,6 +108,7 @@ export class FragmentSchedule {
     this.#addLoad(assignment.reader, -1);
   }
 
+  /** Completes a fragment, and cancels the other attempts at it. */
   answered(winner: Assignment, nowMs: number): void {
     for (const each of this.#tasks.get(winner.fragment)!.running) {
       this.#addLoad(each.reader, -1);
@@ -109,6 +121,7 @@ export class FragmentSchedule {
     if (winner.reader !== HERE) this.#answeredMs = nowMs;
   }
 
+  /** A fragment is overdue after twice the median duration of those that have finished. */
   #hedgeDelayMs(): number {
     const sorted = this.#durationsMs.sort((a, b) => a - b);
     const medianMs = sorted[sorted.length >> 1];
@@ -130,7 +143,10 @@ export class FragmentSchedule {
   }
 }
 
-/** Other fragments are cut to a size that takes well under a second. */
+/**
+ * Returns the input rows of a subplan, by which the time allowed for an answer grows. Other
+ * fragments count as 0, because they are cut to a size that takes well under a second.
+ */
 function subplanRows(fragment: Subtree): number {
   if (fragment.kind !== 'subplan') return 0;
   return rowsOf(extentsOf(scansIn(fragment).flatMap(({ splits }) => splits)));

@@ -1,4 +1,12 @@
-/** Turns the splits that another process has planned into those that threads of this one read. */
+/**
+ * Adapts the inputs of a fragment (its *splits*) to the process that is about to run it. The
+ * fragment may have been planned by another process, which knows neither this one's paths nor its
+ * caches. fragment-runner.ts creates one instance for each fragment.
+ *
+ *     a tile that came as a copy (image)   is loaded into local memory
+ *     an object                            gets its local path, and its rows or columns if the
+ *                                          local cache that the planner has chosen has them
+ */
 import { ALL_TIMES } from '../../base/types.ts';
 import type { MagneticStore } from '../../magnetic/api.ts';
 import type { MemoryStore, TileSnapshot } from '../../memory/api.ts';
@@ -43,6 +51,7 @@ export class LocalSplits {
       if (split.image === undefined) continue;
       const tile = await this.#stores.memory.adoptImage(split.image);
       const rows = tile.snapshot(ALL_TIMES);
+      // The snapshot keeps the rows in memory until it is released.
       tile.drop();
       this.#held.push(rows);
       tiles.set(split, { kind: 'tile', tile: rows.descriptor, place: split.place });
@@ -56,7 +65,9 @@ export class LocalSplits {
     }));
   }
 
-  /** Tells the caches what has been read. */
+  /**
+   * Tells the caches which objects and columns were wanted, so that they can load them for later.
+   */
   requestFromCaches(): void {
     const { objectCache } = this.#stores;
     if (this.#wantedSeries.length > 0) objectCache.want(this.#wantedSeries);
@@ -86,6 +97,7 @@ export class LocalSplits {
     this.#wantedColumns.push(request);
     const { columns: cached, hasAll: isCached } = objectCache.columns.find(request);
     if (cached.size === 0) return split;
+    // Keeps the memory of the cached columns from being reused while the fragment reads it.
     this.#held.push(memory.blocks.pin());
     return { ...split, cached, isCached };
   }

@@ -1,7 +1,9 @@
 /**
- * Lets DuckDB read the objects of a subplan itself, which takes a fraction of the time of passing
- * it their rows. Only the process that runs the subplan knows its paths, and whether the files fit
- * in its disk cache together.
+ * Rewrites a subplan (SQL that runs as part of a distributed query) so that DuckDB reads its
+ * Parquet objects itself, which is several times faster than passing it their rows.
+ * fragment-runner.ts does this just before it runs the subplan. The planner cannot, because only
+ * the process that runs the subplan knows the local paths, and whether the files fit in its disk
+ * cache together.
  */
 import { sumOf } from '../../base/numbers/arithmetic.ts';
 import { type SqlTemplate, withRelations } from '../../base/text/sql-template.ts';
@@ -18,13 +20,16 @@ import {
 
 export interface ParquetScans {
   readonly fragment: Subtree;
-  /** They must be pinned in the same turn, and fetched before the fragment runs. */
+  /**
+   * The files that DuckDB will read. The caller must pin them in the disk cache without awaiting
+   * anything first, and fetch them before the fragment runs.
+   */
   readonly pinned: readonly FileRead[];
-  /** DuckDB does not say how much it has read, so these are upper bounds. */
+  /** For EXPLAIN ANALYZE. DuckDB does not say how much it has read, so these are upper bounds. */
   readonly readings: readonly Reading[];
 }
 
-/** The objects must have their local paths. */
+/** Returns the fragment unchanged if DuckDB cannot read its objects. They must have local paths. */
 export function withParquetScans(
   fragment: Subtree,
   magnetic: Pick<MagneticStore, 'fits'>,
@@ -55,7 +60,11 @@ export function withParquetScans(
   return { fragment: { ...fragment, program, inputs }, pinned, readings };
 }
 
-/** A streamed scan skips other series by the summary, and needs less memory for large strings. */
+/**
+ * Whether DuckDB should read the objects of this input. A scan stays with execute/streamed-scan.ts
+ * if it is likely to end early, if it filters series, which that scan skips by the object's
+ * summary, or if it has large strings, for which that scan needs less memory.
+ */
 function readsAllSeries(input: Fragment): input is Scan {
   if (input.kind !== 'scan' || input.streamedRows === undefined || input.isLimited) return false;
   const columns = objectsOf(input).flatMap(({ resident }) => resident.columns);

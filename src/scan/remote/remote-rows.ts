@@ -1,11 +1,14 @@
 /**
- * Holds the hot rows that were fetched from other members for one table snapshot:
+ * Determines which hot rows a table snapshot must fetch from other members of a cluster, and holds
+ * them once they have arrived. snapshot/take-snapshot.ts sends the requests. A *generation* is the
+ * hot rows of one tile, and a *fragment* is a scan or an aggregate that another member runs.
  *
  *     scan ──► generations that are not local ──► fragments, one per shard ──► their rows
  *
- * The rows become tiles in local memory until the snapshot is released. If a kernel aggregates many
- * rows, partial groups are fetched instead. These are valid only while no other source has the same
- * rows.
+ * The rows become tiles in local memory until the snapshot is released. If the scan has a *kernel*
+ * (an aggregate that needs no SQL) and the rows are many, the other member sends partial groups
+ * instead. Groups cannot be deduplicated, so they are valid only while no other source has versions
+ * of the same rows.
  */
 
 import { assertDefined } from '../../base/assert.ts';
@@ -72,7 +75,7 @@ export class RemoteRows {
       readonly tiles: TileIndex;
       readonly layout: ShardLayout;
       readonly isLocal: (shard: ShardId) => boolean;
-      /** That of the snapshot. */
+      /** The position of the snapshot in the metadata log. */
       readonly position: LogIndex;
     },
   ): readonly Fragment[] {
@@ -111,6 +114,7 @@ export class RemoteRows {
     });
   }
 
+  /** Stores the response to one of the fragments that missing() has returned. */
   async add(fragment: Fragment, { blocks, tiles }: FragmentResult): Promise<void> {
     const { scanId, splits: sources } = scanOf(fragment);
     this.#groups.set(scanId, [...(this.groupsOf(scanId) ?? []), ...blocks]);

@@ -1,8 +1,14 @@
 /**
- * Sends fragments of a statement to other processes of the cluster, with failover.
+ * Sends *fragments*, the parts of a statement that can run elsewhere, to other processes of the
+ * cluster, and collects their results. fragment-runner.ts is the receiving side. There are two
+ * kinds:
  *
- *     hot rows ─► the nearest holder ─ lost? ─► the next ─ … ─► all again, until one takes over
- *     objects ──► as fragment-schedule.ts decides
+ *     over hot rows   Only a member that holds the shard can run it. The nearest is asked first,
+ *                     and after a failure the next. If none is left, all are tried again after a
+ *                     pause, until one has taken over the shard or the time is up. These come from
+ *                     snapshot/take-snapshot.ts.
+ *     over objects    Any process can run it, and fragment-schedule.ts chooses which. These come
+ *                     from query/execute/service/run-exchanges.ts.
  *
  * A query therefore survives the failure of a remote process. All fragments in flight are cancelled
  * when the statement is cancelled, or when a response shows that it must run in a different way.
@@ -29,6 +35,7 @@ import {
 import type { RemoteFragmentMetrics } from '../metrics.ts';
 import { type Assignment, FragmentSchedule, HERE } from './fragment-schedule.ts';
 
+/** The result of the read barrier: `due` has the WAL index of each shard that a query must see. */
 export interface PassedBarrier {
   readonly due: DueRows;
   /** Present if some owners have not answered yet. It waits until `due` has these shards. */
@@ -50,12 +57,13 @@ export interface RemoteReaders {
   holdersOf(shard: ShardId): readonly string[];
   /** Names of the processes that read objects for each other. This one may be among them. */
   readonly readers: readonly string[];
-  /** Whether this process is the only one of them. */
+  /** Whether this process is the only one of `readers`. */
   readonly isAlone?: boolean;
-  /** If they are workers, the size of their object caches together. */
+  /** If the readers have the role `worker`, the total size of their object caches. */
   readonly workerCacheBytes?: number | undefined;
   /** Rejects if the process is gone or cannot read the fragments. Another one may be able to. */
   send(name: string, request: FragmentsRequest, signal: AbortSignal): Promise<FragmentsResponse>;
+  /** Runs the fragments in this process. */
   readHere(request: FragmentsRequest, signal: AbortSignal): Promise<FragmentsResponse>;
 }
 
@@ -138,7 +146,10 @@ class FragmentSender {
     );
   }
 
-  /** The same for fragments over objects. */
+  /**
+   * Like sendHot(), for fragments over objects. The schedule is consulted after each response, and
+   * periodically so that it can notice overdue fragments.
+   */
   sendStored(fragments: readonly Subtree[]): Promise<void> {
     const { others, clock, timers, metrics } = this.#options;
     const schedule = new FragmentSchedule(fragments, others.readers, clock.elapsedMs());
@@ -167,7 +178,7 @@ class FragmentSender {
     }).finally(() => stopTimer());
   }
 
-  /** The failure of another process is reported as `missing`. */
+  /** Sends one request. The failure of another process is reported as `missing`, not thrown. */
   async #ask(
     name: string,
     fragments: readonly Subtree[],
@@ -192,6 +203,7 @@ class FragmentSender {
     return response;
   }
 
+  /** No holder is left to ask. Waits briefly for a failover, and then tries all of them again. */
   async #awaitHolder(fragments: readonly Subtree[]): Promise<void> {
     const { clock, timers } = this.#options;
     if (clock.elapsedMs() > this.#untilMs) throw shardsUnavailable(fragments);

@@ -1,4 +1,9 @@
-/** Packs the hot rows that subplans read, so that other processes can run them. */
+/**
+ * Makes subplans (parts of a query with their own SQL or PromQL) self-contained before
+ * query/execute/service/run-exchanges.ts sends them to other processes. Their scans may refer to
+ * tiles in this process's memory, which no other process can read. Each such tile gets an *image*:
+ * a copy of its rows that can be sent. local-splits.ts loads the images on arrival.
+ */
 import { assert } from '../../base/assert.ts';
 import type { SnapshotDescriptor } from '../../memory/api.ts';
 import {
@@ -16,7 +21,7 @@ import type { RemoteReaders } from './send-fragments.ts';
 
 /**
  * Adds an image to each tile, with the series that pass the filter of its scan. A tile that several
- * subplans read whole is packed once. The result no longer depends on the statement's memory.
+ * subplans read whole is copied once. The result does not depend on the statement's memory.
  */
 export async function withTileImages(
   request: FragmentsRequest,
@@ -25,6 +30,8 @@ export async function withTileImages(
 ): Promise<readonly Subtree[]> {
   const keyOf = ({ filter }: Scan, split: TileSplit) =>
     filter.seriesFilters.length > 0 ? split : split.tile;
+  // Each copy is made by a local scan of that one tile. Because the tile is marked as `sent`, the
+  // scan returns its image (runFragment() in execute/execute.ts).
   const packs = new Map<TileSplit | SnapshotDescriptor, Scan>();
   for (const scan of request.fragments.flatMap(scansIn)) {
     const filter = { ...NO_FILTER, seriesFilters: scan.filter.seriesFilters };

@@ -1,5 +1,11 @@
 /**
- * Determines whether a generation and an object of the same tile may hold versions of the same row.
+ * Determines whether a generation (the hot rows of a tile) and a Parquet object of the same tile
+ * may hold versions of the same row. Queries ask before they choose to deduplicate the two
+ * (tile-sources.ts), and writes use the same cache to find earlier versions
+ * (cache/earlier-rows.ts).
+ *
+ * The answer comes from the object's *summary*, which has a *cell* for each series and span of
+ * time, with its number of rows and its first and last time.
  *
  *     tile with hot rows and objects ──► summaries of the objects ──► time ranges of their series
  *     a generation and an object     ──► no series has rows in both at the same time: no overlap
@@ -7,8 +13,9 @@
  * A backfill that arrives host by host, or fills a gap, shares a time range with stored data but no
  * row. Its rows then need no deduplication, and the objects can be read from their summaries.
  *
- * Summaries are loaded in the background as soon as a tile has both. Until then, and for an object
- * without a summary, an overlap is assumed. Only a write has a summary downloaded.
+ * A query never waits for a summary: an overlap is assumed until it is loaded, and for an object
+ * that has none. As soon as a tile has both hot rows and objects, the summaries that are on local
+ * disk are loaded in the background. Only timesOf(), which writes call, downloads missing ones.
  */
 
 import { LRUCache } from 'lru-cache';
@@ -52,6 +59,7 @@ const COUNTS = new CacheCounts('overlap_cache');
 
 export class Overlaps {
   readonly #options: OverlapsOptions;
+  /** The time ranges of each object's series, by the key of the object. */
   readonly #times = new LRUCache<string, SeriesTimes>({
     maxSize: SERIES_TIMES_BYTES_MAX,
     disposeAfter: COUNTS.disposeAfter,
@@ -77,11 +85,15 @@ export class Overlaps {
     return this.#times.calculatedSize;
   }
 
-  /** An object is then assumed to overlap, until a write or a change of its tile loads it again. */
+  /**
+   * Empties the cache. An object is then assumed to overlap, until a write or a change of its tile
+   * loads its summary again.
+   */
   clear(): void {
     this.#times.clear();
   }
 
+  /** Returns false only if the two certainly have no row in common. It reads no file. */
   mayOverlap(generation: GenerationId, { key }: TileObject): boolean {
     const { memory } = this.#options;
     const times = COUNTS.found(this.#times.get(key));
@@ -167,6 +179,8 @@ function seriesTimesOf(summary: ObjectSummary, schema: TableSchema): SeriesTimes
     const both = others && [...others, ...times];
     byHash.set(hash, both ? [both.reduce(smaller), both.reduce(larger)] : times);
   }
+  // A series is identified by its hash. The ranges of the series with `coordinates[i]` are the
+  // pairs of `times` from number `starts[i]` up to `starts[i + 1]`.
   const coordinates = Uint32Array.from(byHash.keys()).sort();
   const starts = new Int32Array(coordinates.length + 1);
   const times: bigint[] = [];

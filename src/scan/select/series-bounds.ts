@@ -1,15 +1,23 @@
-/** Bounds a few series by the values of their keys, so that the tile index can prune by them. */
+/**
+ * Turns a short list of series into conditions on the measure name and the dimensions, by which
+ * tiles and objects can be pruned. It serves code that looks for the stored rows of given series,
+ * for example to find earlier versions of late rows.
+ *
+ *     series   cpu{host=a, az=1}, mem{host=b}
+ *     bounds   measure_name IN (cpu, mem) AND host IN (a, b)
+ */
 
 import { OVERLAP_SERIES_MAX } from '../../base/limits/query.ts';
 import { sumOf } from '../../base/numbers/arithmetic.ts';
 import type { RowBounds } from '../../base/types.ts';
 import { type SealedSeries, type Slabs, TileReader, type TileSnapshot } from '../../memory/api.ts';
 
-/** All the series are within them, and so are other combinations of their values. */
+/** All listed series satisfy the bounds, and so do other combinations of their values. */
 export type SeriesBounds = Required<Pick<RowBounds, 'measureNames' | 'dimensions'>>;
 
 /**
- * Only dimensions that all the series have are bounded. Returns undefined if there are too many.
+ * Only dimensions that all the series have are bounded. Returns undefined if there are more than
+ * OVERLAP_SERIES_MAX series.
  */
 export function seriesBounds(
   listed: readonly SealedSeries['definition'][],
@@ -32,7 +40,7 @@ export function seriesBounds(
   return { measureNames: [...measureNames], dimensions };
 }
 
-/** The same for the series of some tiles. */
+/** Like seriesBounds(), for all series that have rows in these tiles. */
 export function seriesBoundsIn(
   tiles: readonly TileSnapshot[],
   slabs: Slabs,

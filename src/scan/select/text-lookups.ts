@@ -1,7 +1,9 @@
 /**
- * Looks up the constants of conditions such as `trace_id = '…'` in the dictionaries of tiles. Only
- * the main thread has their hash tables. A tile that lacks the string is then not read at all, and
- * in the others the filter compares codes instead of strings (kernel/rows/text-test.ts).
+ * Speeds up conditions such as `trace_id = '…'` on tiles in memory. A tile stores each string as an
+ * integer *code* of its dictionary. The planner looks up the constants here, because only the main
+ * thread has the hash tables of the dictionaries. A tile that lacks a required string is then not
+ * read at all, and in the others the filter compares codes instead of strings
+ * (kernel/rows/text-test.ts).
  */
 import type { TileSnapshot } from '../../memory/api.ts';
 import { equalityOf, type RowFilter } from '../../operators/api.ts';
@@ -10,8 +12,9 @@ import { equalityOf, type RowFilter } from '../../operators/api.ts';
 const LOOKUPS_MAX = 16_384;
 
 /**
- * Returns the snapshots that may have rows that pass all filters, with the codes of the constants.
- * Their rows must need no deduplication.
+ * Returns the snapshots that may have rows that pass all filters, with the codes of the constants
+ * added as `knownCodes` (-1 for a string that the tile lacks). The rows must need no deduplication:
+ * leaving out a tile could otherwise expose an older version of one of its rows.
  */
 export function withKnownCodes(
   snapshots: readonly TileSnapshot[],
@@ -21,6 +24,7 @@ export function withKnownCodes(
   // A lone surrogate has no UTF-8 encoding, and would find the replacement character.
   const isUsable = texts.length > 0 && texts.every((text) => text.isWellFormed());
   if (!isUsable || texts.length * snapshots.length > LOOKUPS_MAX) return snapshots;
+  // Each entry lists the strings of one `=` or `IN`. A tile must have at least one of each list.
   const required = filters.flatMap((filter) => {
     const equality = plainEqualityOf(filter);
     return equality === undefined || equality.isNegated ? [] : [equality.texts];

@@ -1,6 +1,8 @@
 /**
- * Finds the hot rows and objects that a scan must read, and which of them overlap, that is, may
- * hold versions of the same row.
+ * Finds the *sources* that a scan must read: generations (the hot rows of a tile) and Parquet
+ * objects. It also finds which of them *overlap*, that is, may hold versions of the same row.
+ * snapshot/table-snapshot.ts calls it while it takes a snapshot, and the planner builds the scan
+ * from the result.
  *
  *     tiles of the index ──► generations that have rows ──┐ no overlap in time ──► plain
  *        (pruned)       └──► objects that can have rows ──┤
@@ -11,12 +13,14 @@
  * in a generation and an object, or in two generations, of the same tile. A generation and an
  * object that are known to share a time range but no row are read separately (overlaps.ts).
  *
- * Cached objects, and the rows that lookups have found, are tiles in memory like generations.
+ * Cached objects, and the rows that were read through a series index (lookup/), are in memory and
+ * are read like generations.
  *
- * If a scan needs only the last row of each series, one tile of the last-value cache may replace
- * objects of many tiles. It is then deduplicated together with all tiles whose hot rows overlap one
- * of these objects. That is exact: every source that has a version of the newest row of a series
- * has it as its own last row. An object is left out if a later one has the same series.
+ * If a scan needs only the last row of each series, the last-value cache may replace the objects of
+ * many tiles with one source in memory. That source is deduplicated together with all tiles whose
+ * hot rows overlap one of the replaced objects. Comparing only last rows is exact: every source
+ * that has a version of the newest row of a series has it as its own last row. Such a scan also
+ * leaves out an object if a later one has the same series.
  */
 
 import { assertDefined } from '../../base/assert.ts';
@@ -55,6 +59,7 @@ export interface Overlap extends Pick<OverlapSplit, 'scanned'> {
   readonly inMemory: readonly MemorySource[];
 }
 
+/** The sources of a scan. Only those in `overlaps` need deduplication. */
 export interface TileSources {
   /** The hash ranges of the requested partition key values; undefined if unrestricted. */
   readonly space: readonly SpaceRange[] | undefined;
@@ -67,11 +72,14 @@ export interface TileSources {
 /** The newest row of each series in some objects of a table (cache/last-value-cache.ts). */
 export interface LastValues {
   readonly tile: Pick<RemoteTile, 'snapshot'>;
-  /** Whether the rows replace this object. */
+  /** Whether the cached rows were computed from this object, and so replace it. */
   readonly covers: (object: TileObject) => boolean;
-  /** Whether they are later than all rows of this object, for each of its series. */
+  /** Whether each series of this object has a cached row that is later than all its rows. */
   readonly supersedes: (object: TileObject) => boolean;
-  /** Present if no other object has requested rows: the tiles that have generations. */
+  /**
+   * Present if no other object has requested rows. It lists the tiles that have generations, which
+   * are then the only ones to consider.
+   */
   readonly tiles: readonly Tile[] | undefined;
 }
 
@@ -79,24 +87,28 @@ export interface SourcesDeps {
   readonly tiles: TileIndex;
   readonly hotRows: (generation: GenerationId, request: RowBounds) => TileSnapshot;
   readonly table: TableEntry;
-  /** Returns a tile with the objects that the snapshot has of it. By default, these are its own. */
+  /**
+   * Returns the tile with its objects as the snapshot sees them, without uncommitted rows
+   * (visible-tiles.ts). By default, the tile is taken as it is.
+   */
   readonly visible?: (tile: Tile) => Tile;
   /**
    * Returns an object's rows if it is cached. Without this function, no object counts as cached.
    */
   readonly cachedObjectOf?: ((object: TileObject) => RemoteTile | undefined) | undefined;
-  /** The rows that replace objects. */
+  /** For objects that were read through their series index, the rows to use in their place. */
   readonly lookedUp?: ReadonlyMap<TileObject, SharedTile | undefined> | undefined;
   /** Returns false only if the generation and the object certainly have no row in common. */
   readonly mayOverlap?: ((generation: GenerationId, object: TileObject) => boolean) | undefined;
   /** Present if the scan needs only the last requested row of each series. */
   readonly lastRows?: { readonly cached: LastValues | undefined } | undefined;
-  /** Whether it needs at most those rows, or only the keys of series. */
+  /** Whether the scan needs at most the last row of each series, or only the keys of series. */
   readonly lastRowsSuffice?: boolean | undefined;
 }
 
 /**
- * Takes snapshots of the in-memory sources. The caller releases each one passed to `onSnapshot`.
+ * Returns the sources that can have requested rows, and takes a snapshot of each one that is in
+ * memory. Every snapshot is passed to `onSnapshot`, and the caller must release it.
  */
 export function tileSources(
   deps: SourcesDeps,
@@ -173,8 +185,9 @@ function overlapsLastValues(
 }
 
 /**
- * Returns the tiles that can have rows for a scan, and the space that it reads. If `candidates` are
- * given, no other tiles are considered. Their manifests must be loaded.
+ * Returns the tiles that can have rows for a scan, and the ranges of partition key hashes (`space`)
+ * that it reads. If `candidates` are given, no other tiles are considered. Cold tiles are listed in
+ * separate objects, the *manifests*, which must already be loaded.
  */
 export function prunedTiles(
   index: TileIndex,
@@ -192,7 +205,7 @@ export function prunedTiles(
   return { tiles: [...new Set(ranges.flatMap((range) => index.within(table.id, range)))], space };
 }
 
-/** Like prunedTiles(), but returns manifests instead of the tiles in them. */
+/** Like prunedTiles(), but needs no manifest to be loaded: it returns the manifests themselves. */
 export function prunedEntries(
   index: TileIndex,
   table: TableEntry,
@@ -206,6 +219,7 @@ export function prunedEntries(
   };
 }
 
+/** Returns the rectangles of hash space and time in which the requested rows lie. */
 function rangesOf(table: TableEntry, request: RowBounds) {
   const keys = partitionKeys(table, request);
   const space = keys && keys.length <= PARTITION_KEYS_PRUNED_MAX ? spaceRangesOf(keys) : undefined;
@@ -264,8 +278,9 @@ interface Partitioning {
 }
 
 /**
- * Separates overlapping sources from all others. A generation is deduplicated only within the
- * overlapping time range, because its newest rows usually overlap nothing.
+ * Separates the overlapping sources of one tile from all others. A generation is cut at the ends of
+ * the overlapping time range and deduplicated only within it, because its newest rows usually
+ * overlap nothing.
  */
 function partitionByOverlap(
   sources: readonly Source[],

@@ -1,10 +1,15 @@
 /**
- * Shows the objects of a tile as they would be without the statements that have not committed:
+ * Hides the effects of uncommitted statements on the objects of a tile, for
+ * snapshot/table-snapshot.ts. The rows of a long INSERT can be written to objects before it
+ * commits. Each row carries the id of its statement in a hidden column, and the rows that an upsert
+ * has replaced are *retained* in the tile's `deleted` list. A snapshot must undo both:
  *
- *     objects that may have their rows        ──► without these rows
- *     retained rows that they have replaced   ──► objects of the tile again
+ *     objects that may have uncommitted rows           ──► read without those rows
+ *     retained rows that uncommitted upserts replaced  ──► read as objects of the tile again
  *
- * All other objects stay as they are, and keep their caches and summaries. Pure.
+ * The functions here are pure. They only attach a `visibility` to such objects, which is applied
+ * when the rows are read (read/deletion-list.ts). All other objects stay as they are, and keep
+ * their caches and summaries.
  */
 import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../../base/rows/hidden-columns.ts';
 import { msRangeOf } from '../../base/time/ms-ranges.ts';
@@ -37,6 +42,7 @@ export function replacedRowsOf(
   return { uncommitted: idsOf(uncommitted), isOfReplacedRows: true };
 }
 
+/** Returns the statements that may have written rows to objects at the times of this one. */
 function writersOf({ minTime, maxTime }: TileObject, inserts: readonly OpenInsert[]) {
   return inserts.filter((insert) => mayHaveSealed(insert, msRangeOf(minTime, maxTime)));
 }
@@ -45,6 +51,10 @@ function idsOf(inserts: readonly OpenInsert[]): readonly string[] {
   return inserts.map(({ id }) => id);
 }
 
+/**
+ * Restricts an object to its visible rows. Its summary describes all rows, so it is marked as
+ * absent with a span of 0.
+ */
 function partOf(object: TileObject, visibility: Visibility): TileObject {
   const columns = object.columns.filter((id) => id !== REPLACED_COLUMN_ID);
   return { ...object, columns, summarySpanNanos: 0n, visibility };

@@ -1,16 +1,19 @@
 /**
- * A consistent snapshot of tables, which take-snapshot.ts takes for queries and for Iceberg.
+ * Gives a reader a consistent view of tables, and keeps what it reads from being freed or deleted.
+ * take-snapshot.ts creates it for queries and for the Iceberg API. The *sources* of a scan are
+ * generations (the hot rows of a tile) and Parquet objects.
  *
- * Opening it is synchronous: a seal moves rows from a generation to an object, so a reader that
- * yielded between taking its sources could see a row twice or not at all. All objects are held
- * while the snapshot opens. Afterwards it keeps only the hot rows, holds and pins that were taken
- * through it, until it is released.
+ * A reader must take all its sources synchronously, in the callback of TableSnapshot.take(). A seal
+ * moves rows from a generation to an object, so a reader that yielded in between could see a row
+ * twice or not at all. No object is deleted during that callback. Afterwards the snapshot keeps
+ * only the hot rows and objects that were taken through it, until it is released.
  *
- * A snapshot has a position in the metadata log. It lacks the rows of all statements that had not
- * committed there, and has the rows that they replace. No reader has to know more about them.
+ * A snapshot has a position in the metadata log. It hides the rows of all statements that had not
+ * committed at that position, and shows the rows that those statements replace. Its readers
+ * therefore need not deal with uncommitted statements.
  *
- * This file does not deduplicate rows (tile-sources.ts) or choose the members that send them
- * (remote/send-fragments.ts).
+ * This file does not decide which sources need deduplication (select/tile-sources.ts), or fetch the
+ * hot rows of other members (remote/send-fragments.ts).
  */
 
 import { assertDefined } from '../../base/assert.ts';
@@ -77,9 +80,9 @@ export type ScanOfTable = Pick<RequestedRows, 'scanId' | 'table' | 'request' | '
 /** What a snapshot needs if its position is not the latest one. */
 export interface EarlierPoint {
   readonly position: LogIndex;
-  /** The statements on its tables that have ended since. */
+  /** The statements on its tables that have ended since then. Their rows are still hidden. */
   readonly ended: readonly OpenInsert[];
-  /** Without them, it has only the hot rows of the local memory store. */
+  /** The hot rows fetched from other members. If absent, only the local memory store is read. */
   readonly remoteRows?: RemoteRows;
 }
 
@@ -95,7 +98,7 @@ export function withinRetention(
 
 export class TableSnapshot {
   readonly position: LogIndex;
-  /** All stored objects, with the rows of statements that have not committed. */
+  /** The tile index. Its objects still include the rows of statements that have not committed. */
   readonly tiles: TileIndex;
   /** The statements, of any table, that had not committed at its position. */
   readonly uncommitted: readonly OpenInsert[];
@@ -159,7 +162,10 @@ export class TableSnapshot {
     return this.#hiddenFrom(scan).map(({ id }) => id);
   }
 
-  /** Whether objects may have such rows, so that nothing cached about the whole table applies. */
+  /**
+   * Whether objects may have uncommitted rows that the scan must not see. If so, nothing that is
+   * cached about the whole table applies.
+   */
   hidesSealedRows(scan: Omit<ScanOfTable, 'scanId'>): boolean {
     return this.#hiddenFrom(scan).some((insert) => mayHaveSealed(insert));
   }
@@ -232,7 +238,7 @@ export class TableSnapshot {
     return this.#hold(this.#magnetic.hold(objects));
   }
 
-  /** Like hold(), and keeps these parts of their files readable. */
+  /** Like hold(), and also keeps these parts of the files in the local disk cache. */
   pin(reads: readonly FileRead[], requester: Requester): ObjectPin {
     return this.#hold(this.#magnetic.pinParts(reads, { requester }));
   }
@@ -267,7 +273,10 @@ export class TableSnapshot {
     return visibleTile(tile, this.#hiddenFrom(scan));
   }
 
-  /** Remote rows have been fetched already, so all of them are returned. */
+  /**
+   * Takes a snapshot of a generation, from the rows fetched from another member or else from the
+   * local memory store. `rows` applies only to the latter: of fetched rows, all are returned.
+   */
   #hotRows(
     scan: ScanOfTable,
     generation: GenerationId,

@@ -1,9 +1,18 @@
 /**
- * Takes a table snapshot, after whatever that needs:
+ * Does all the waiting that must precede a table snapshot (table-snapshot.ts), and then opens the
+ * snapshot synchronously. Queries and the Iceberg API call it. It starts again if the table changes
+ * in a way that invalidates what it has prepared:
  *
  *   read barrier ─► plan ─► manifests ─► series indexes ─► remote hot rows ─► open
  *        ▲                                                                     │
  *        └────────────── a generation is gone, or a table has changed ─────────┘
+ *
+ *     read barrier      finds the WAL position of each shard that includes all acknowledged writes;
+ *                       the rows up to there are *due*, that is, the snapshot must have them
+ *     plan              the caller says which tables, rows and columns it will read
+ *     manifests         loads the parts of the tile index that are stored in objects
+ *     series indexes    reads the rows of selective scans in advance (lookup/)
+ *     remote hot rows   fetches the generations (unsealed rows) that only other members hold
  *
  * A single server has no barrier and no remote rows. Most of its statements need nothing else
  * either, and their snapshot is taken at once.
@@ -42,7 +51,7 @@ export interface TableRead extends RequestedRows {
   readonly needsAllColumns?: boolean;
   /** Checks what else the plan has assumed about the catalog. */
   readonly isValidIn?: ((state: SnapshotDeps['catalog']['state']) => boolean) | undefined;
-  /** Whether a cache stands in for all objects of the scan, which then needs no manifests. */
+  /** Whether a cache replaces all objects of the scan, which then needs no manifests. */
   readonly isCachedIn?: ((tiles: TileIndex) => boolean) | undefined;
 }
 
@@ -60,11 +69,18 @@ export interface SnapshotReader<T> {
   tooManyRows(): ServiceError;
 }
 
-/** The point from which a member of a cluster reads. Every row committed before it is due. */
+/**
+ * The point from which a member of a cluster reads: a position in the metadata log, and WAL
+ * positions that include every row committed before it.
+ */
 export interface ReadPoint extends PassedBarrier {
   readonly position: LogIndex;
 }
 
+/**
+ * `outdated` restarts from the read barrier. `needs-rows` means that other members have sent
+ * aggregated groups which cannot be used, so that their raw rows have to be fetched.
+ */
 type Attempt<T> =
   | { readonly kind: 'opened'; readonly result: T }
   | { readonly kind: 'outdated' | 'needs-rows' };
@@ -74,7 +90,10 @@ const NEEDS_ROWS = { kind: 'needs-rows' } as const;
 
 /**
  * The snapshot has every write that was acknowledged before the call. `plan` is called for each
- * attempt. Throws ServiceError if some rows are unavailable, and RunFailure if it is cancelled.
+ * attempt, and `cluster` is undefined on a single server. This is a generator so that it finishes
+ * synchronously if nothing has to be awaited (base/concurrency/waits.ts).
+ *
+ * Throws ServiceError if some rows are unavailable, and RunFailure if it is cancelled.
  */
 export function* takeSnapshot<T>(
   deps: SnapshotDeps,
@@ -90,6 +109,7 @@ export function* takeSnapshot<T>(
       const { reads } = reader;
       if (fetching?.complete) yield* waitFor(fetching.complete(() => hotShards(reads, fetching)));
       for (;;) {
+        // The tile index can change while manifests are loading, so the check is repeated.
         const { tiles, inserts } = catalog.state;
         const needed = neededManifests(reads, magnetic.manifests.view(tiles), inserts.open);
         if (needed.length === 0) break;
@@ -112,6 +132,7 @@ export function* takeSnapshot<T>(
   throw new ServiceError('ServiceUnavailableException', text);
 }
 
+/** Returns the shards that have hot rows in the tiles of these scans. */
 function hotShards(
   reads: readonly TableRead[],
   { catalog: { state } }: ClusterSnapshotDeps,
@@ -153,6 +174,7 @@ function open<T>(deps: SnapshotDeps, reader: SnapshotReader<T>, point?: EarlierP
   return result === undefined ? failure : { kind: 'opened', result };
 }
 
+/** Fetches the hot rows that this member lacks, and then opens the snapshot. */
 function* fetchAndOpen<T>(
   deps: ClusterSnapshotDeps & ReadPoint,
   reader: SnapshotReader<T>,
@@ -190,9 +212,12 @@ function* fetchAndOpen<T>(
 }
 
 /**
- * A statement passes the catalog barrier after it is opened, and after it is committed. A current
- * member therefore knows every statement that has rows, and every commit that has been
- * acknowledged. The position is taken first, so that the rows of those commits are due.
+ * Determines the point from which a query in a cluster reads.
+ *
+ * A writing statement waits at the catalog barrier, for the members to learn of its change, after
+ * it is opened and after it is committed. A member that is current with the metadata log therefore
+ * knows every statement that has rows, and every acknowledged commit. The position in that log is
+ * taken before the WAL positions, so that those include the rows of all commits up to it.
  */
 export async function passReadBarrier({
   catalog,
@@ -204,7 +229,11 @@ export async function passReadBarrier({
   return { position, ...(await others.pass()) };
 }
 
-/** Returns undefined if the tables can no longer be shown as they were at the position. */
+/**
+ * The catalog may have advanced since the read barrier. This collects the statements that have
+ * ended meanwhile, whose rows the snapshot must still hide. Returns undefined if the tables can no
+ * longer be shown as they were at the barrier's position.
+ */
 export function earlierPoint(
   { catalog, position }: Pick<ClusterSnapshotDeps & ReadPoint, 'catalog' | 'position'>,
   scans: readonly Pick<TableRead, 'table'>[],
@@ -227,6 +256,7 @@ export function hasLocalRows(
   return new RemoteRows(deps.memory).missing(read, placementOf(deps)).length === 0;
 }
 
+/** A shard counts as local if this member holds it, and has applied its WAL up to the barrier. */
 function placementOf(deps: Parameters<typeof hasLocalRows>[0]) {
   const { catalog, memory, others, due, position } = deps;
   const isLocal = (shard: ShardId) =>

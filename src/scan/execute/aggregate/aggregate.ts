@@ -1,6 +1,16 @@
 /**
- * Runs the aggregate operator. There is one function here for each of its modes, which are
- * described at AggregateMode. Those that identify strings by ordinals are in ordinal-groups.ts.
+ * Runs the `aggregate` operator, which computes a GROUP BY together with its scan and without SQL.
+ * execute.ts calls it. The planner has chosen one of these modes (AggregateMode in
+ * operators/operators.ts). A *state* is an unfinished aggregate, such as the sum and the count
+ * behind an average.
+ *
+ *     streaming   reads rows in memory, and computes further groups as the result is read
+ *     partial     returns the states of its rows, encoded for another thread or process
+ *     final       merges such states with those of its own rows, and returns the results
+ *     union       concatenates the groups that other threads have finished
+ *
+ * The modes `ordinals`, `share` and `partial-share` are for many distinct strings, and are in
+ * ordinal-groups.ts.
  */
 
 import { assert, assertNever } from '../../../base/assert.ts';
@@ -89,6 +99,7 @@ async function mergedResults(
   return new GroupsSource(aggregate, tileRows, merged);
 }
 
+/** Resolves with undefined if the states exceed one of the mode's two size limits. */
 async function partialStates(
   open: OpenAggregate,
   { sentBytesMax = Infinity, statesBytesMax }: PartialMode,
@@ -96,7 +107,8 @@ async function partialStates(
 ): Promise<FragmentResult | undefined> {
   const { aggregate, kernel } = open;
   const { splits } = aggregate.input;
-  // The blocks of several objects have many groups in common, so merging them here saves sending.
+  // The blocks of several objects usually have many groups in common, so merging them here reduces
+  // what is sent. That is not so if the rows are grouped by both series and time.
   const isMerged = !splits.every(isInMemory) && splits.length > 1 && !isBySeriesAndTime(aggregate);
   const merged = isMerged ? new MergedGroups(kernel) : undefined;
   const blocks: Uint8Array[] = [];

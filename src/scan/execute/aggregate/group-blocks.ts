@@ -1,15 +1,18 @@
 /**
- * Turns the splits of an aggregate into blocks of partial groups, which the caller merges or sends
- * on. A block has the keys and the unfinished states of some groups, and several blocks may have
- * the same group.
+ * Reads the tiles and objects of an aggregate (its *splits*), and produces *blocks* of partial
+ * groups, which aggregate.ts merges or sends to another thread. A block has the keys of some groups
+ * and their *states*: unfinished aggregates, such as the sum and the count behind an average.
+ * Several blocks may have the same group. The *kernel* describes the filters, keys and aggregate
+ * functions.
  *
  * Each split is read in the cheapest way that gives the same result:
  *
- *     rows in memory                          by a kernel that goes from series to series
- *     an object whose summary suffices        from that summary, without reading a row
+ *     rows in memory                          series by series (KernelRun)
+ *     an object whose summary suffices        from its stored aggregates, without reading a row
  *     an object with rows in several          decoded into a tile and deduplicated, and then like
  *       versions, or for a time series        rows in memory
- *     any other object                        in vectors, from its cached columns or from its file
+ *     any other object                        row group by row group, from its cached columns or
+ *                                             from its file (VectorRun)
  */
 
 import {
@@ -65,7 +68,7 @@ export async function openAggregate(
   return { aggregate, kernel: kernelOf(aggregate), tiles, tileRows, thread, reading };
 }
 
-/** Receives each block, which is valid only during the call. It returns false to stop the reading. */
+/** Receives each block, which is valid only during the call. Returning false stops the reading. */
 export type BlockUser = (block: PartialGroups) => boolean;
 
 /**
@@ -94,7 +97,10 @@ export async function readGroupBlocks(open: OpenAggregate, use: BlockUser): Prom
   return scanned.length === 0 || (await vectorBlocks(scanned, open, use));
 }
 
-/** Resolves with undefined if the object has no summary, or one that lacks a statistic. */
+/**
+ * Computes the groups of an object from its summary. Resolves with undefined if the object has no
+ * summary, or one that lacks a needed statistic.
+ */
 function summedBlock(
   { resident, place, rows }: ObjectSplit,
   { kernel: whole, thread, reading }: OpenAggregate,
@@ -120,7 +126,8 @@ function seriesBlocks(
   use: BlockUser,
 ): Promise<boolean> {
   const { aggregate, kernel, thread, reading } = open;
-  // Only an aggregate that may give up gets objects with any number of series.
+  // The planner has not limited the number of series for an aggregate that may give up, so it is
+  // limited here.
   const mayGiveUp =
     aggregate.mode.kind === 'partial' && aggregate.mode.statesBytesMax !== undefined;
   const seriesMax = mayGiveUp ? EXTRACTED_SERIES_MAX : undefined;
@@ -130,7 +137,7 @@ function seriesBlocks(
   );
 }
 
-/** The kernel runs in short time slices, so that the thread can handle messages in between. */
+/** Aggregates tiles. It yields regularly, so that the thread can handle messages in between. */
 async function tileBlocks(
   { kernel, tiles, reading }: OpenAggregate,
   use: BlockUser,

@@ -1,4 +1,8 @@
-/** Exposes the groups of a kernel as a table that SQL or a direct result can read. */
+/**
+ * Exposes the result of an aggregate that was computed without SQL as a table with cursors. SQL
+ * reads it, or the root of a plan that needs no SQL. aggregate.ts and by-series/by-series.ts create
+ * it.
+ */
 
 import { assertDefined } from '../../../base/assert.ts';
 import type { ScanColumn, ScanCursor, ScanSource } from '../../../engine/api.ts';
@@ -7,11 +11,10 @@ import type { GroupBlocks } from '../../kernel/groups/partial-groups.ts';
 import { resultColumns } from '../../kernel/states/aggregate-states.ts';
 
 /**
- * Exposes groups as a table, with or without SQL. Its rows are the groups, and its columns are the
- * keys and aggregates.
+ * The rows of the table are the groups, and its columns are the keys and aggregates.
  *
- * There is usually one block of groups. If there are more, the first is ready and the others are
- * computed on demand.
+ * Groups are computed in *blocks*, in which each group has a number, its *slot*. There is usually
+ * one block. If there are more, the first is ready and the others are computed on demand.
  */
 export class GroupsSource implements ScanSource {
   readonly columns: ScanSource['columns'];
@@ -21,8 +24,8 @@ export class GroupsSource implements ScanSource {
   #isFirstTaken = false;
 
   /**
-   * `first` has its first block ready. If there are more blocks, `again` restarts the kernel for
-   * each further cursor.
+   * `first` has its first block ready. If there are more blocks, reading consumes them, so `again`
+   * restarts the aggregation for each further cursor.
    */
   constructor(
     aggregate: Pick<Aggregate, 'keys' | 'aggregates' | 'names'>,
@@ -62,6 +65,8 @@ export class GroupsSource implements ScanSource {
           slot = 0;
         }
         const from = slot;
+        // A column with large values may lower this end of the range, to limit the size of one
+        // call.
         slot = Math.min(from + rowsMax, blocks.slots.count);
         for (const ordinal of projected)
           slot = blocks.columns[ordinal]?.writtenUntil?.(from, slot) ?? slot;

@@ -1,9 +1,15 @@
 /**
- * Aggregates rows whose keys, or the values that they count, are many distinct strings. All groups
- * are in one block, and each string is a small integer, its ordinal, from the first row to the
- * result. Nothing has to be merged, which would mean comparing the strings themselves.
+ * Runs an aggregate whose keys, or the values that it counts, are many distinct strings. Each
+ * string is replaced with a small integer, its *ordinal*, from the first row to the result, and all
+ * groups are kept in one table. The other modes merge partial results, which would mean comparing
+ * the strings themselves.
  *
- * These are the modes `ordinals`, `share` and `partial-share` of the aggregate operator.
+ * aggregate.ts calls one function for each mode of this kind. A *share* is the part of the rows
+ * that one of several threads takes.
+ *
+ *     ordinals        groupOnOrdinals()   one thread computes all groups
+ *     share           resultsOfShare()    a thread has all rows of its groups, and finishes them
+ *     partial-share   statesOfShare()     a thread returns unfinished groups, which another merges
  */
 
 import { assert } from '../../../base/assert.ts';
@@ -34,10 +40,13 @@ import { type OpenAggregate, openAggregate } from './group-blocks.ts';
 
 type OnOrdinals = OrdinalsMode | ShareMode | PartialShareMode;
 
-/** The cost of a row that may have a new string. It decides how often the memory is checked. */
+/**
+ * A row that may have a new string costs as much as reading this many plain values. That decides
+ * how often the loop over tiles checks its memory and yields.
+ */
 const ROW_CELLS = 32;
 
-/** Reads all splits. Resolves with undefined if the groups take more memory than they may. */
+/** Groups all rows of the scan. Resolves with undefined if the groups exceed `statesBytesMax`. */
 export async function groupOnOrdinals(
   open: OpenAggregate,
   mode: OnOrdinals,
@@ -77,7 +86,10 @@ export async function groupOnOrdinals(
   return run;
 }
 
-/** Runs the sub-queries of the semi-joins. Resolves with their strings, by the ids of their scans. */
+/**
+ * Runs the sub-queries of conditions such as `x IN (SELECT …)`. Resolves with the set of strings
+ * that each returns, by the id of its scan, or with undefined if one of them gives up.
+ */
 async function keysOfSubqueries(
   { thread }: OpenAggregate,
   { subqueries = [] }: OnOrdinals,
@@ -139,7 +151,10 @@ export async function statesOfShare(
   return { blocks: [block], tiles: [] };
 }
 
-/** Returns the numbers of the groups that are needed. `views` has the results of all groups. */
+/**
+ * Returns the numbers (slots) of the groups that the statement's LIMIT or HAVING clause can keep.
+ * `views` has the result columns of all groups.
+ */
 function neededSlots(
   needed: NeededGroups,
   views: readonly VectorView[],

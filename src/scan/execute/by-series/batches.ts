@@ -1,4 +1,12 @@
-/** Runs a tree of ordered operators, on as many partitions at a time as fit the processor's cache. */
+/**
+ * Evaluates the window functions, filters and ASOF joins of a `by-series` operator, for
+ * by-series.ts and rows-source.ts.
+ *
+ * A *partition* is the rows of all series that are equal in the PARTITION BY or join keys, in order
+ * of time. A *batch* has whole partitions, about as many as fit in the processor's cache. The tree
+ * of operators is compiled into nested functions (steps), and one batch passes through all of them
+ * before the next one is read.
+ */
 import { assertNever } from '../../../base/assert.ts';
 import { systemClock } from '../../../host/clock.ts';
 import { type Ordered, type Scan, WHOLE_SHARE } from '../../../operators/api.ts';
@@ -11,7 +19,11 @@ import { RowFilters } from '../../kernel/rows/row-selection.ts';
 import { type RunContext, readingOf } from '../meters.ts';
 import type { OpenPartitions } from './open-partitions.ts';
 
-/** `near` is as in PartitionReader. */
+/**
+ * Computes an operator's output for the partitions [from, until). For the right side of an ASOF
+ * join, `near` is the left batch, and rows that are not the nearest to any of its rows may be left
+ * out.
+ */
 type Step = (from: number, until: number, near?: Batch) => Batch;
 
 interface Run {
@@ -20,13 +32,14 @@ interface Run {
   readonly context: RunContext;
 }
 
-/** A batch is valid until the next one is requested. */
+/** Yields the output batches of this thread. Each is valid until the next one is requested. */
 export function* batchesOf(open: OpenPartitions, context: RunContext): Generator<Batch, void> {
   const { input, batchRows, share: { nth, of } = WHOLE_SHARE } = open.operator;
   const { sizes, dictionary } = open;
   const arena = new Arena();
   const step = stepOf(input, { open, space: { arena, dictionary }, context });
-  // All threads find the same batches, and give each to the one that has had the fewest rows.
+  // If several threads share the work, each runs this same loop, which assigns a batch to the
+  // thread with the fewest rows so far. They therefore agree without communicating.
   const loads = new Array<number>(of).fill(0);
   for (let from = 0, until = 0; from < sizes.length; from = until) {
     let rows = 0;
@@ -40,6 +53,7 @@ export function* batchesOf(open: OpenPartitions, context: RunContext): Generator
   }
 }
 
+/** Compiles an operator and its inputs into a step, which is measured for EXPLAIN ANALYZE. */
 function stepOf(operator: Ordered<Scan>, run: Run): Step {
   const step = plainStepOf(operator, run);
   const meter = readingOf(operator, run.context);

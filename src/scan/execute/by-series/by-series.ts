@@ -1,9 +1,13 @@
 /**
- * Runs the `by-series` operator: windows and ASOF joins over rows in order of time. It returns
- * their rows, or groups them with a kernel.
+ * Runs the `by-series` operator, which computes window functions and ASOF joins without SQL. It
+ * needs no sort, because tiles store each series in order of time. execute.ts calls it.
  *
- * If several threads divide the partitions, each of them has a `share` and returns the states of
- * its groups. The operator above their exchange only merges these.
+ *     load the scans, and group their   ─►  evaluate a few partitions  ─┬─►  rows (rows-source.ts)
+ *     series (open-partitions.ts)           at a time (batches.ts)      └─►  GROUP BY (this file)
+ *
+ * A *partition* is the rows with the same PARTITION BY or join keys. If several threads divide the
+ * partitions, each of them has a `share` and returns unfinished groups. The operator above their
+ * exchange, which has `gathered`, only merges those groups.
  */
 import { KERNEL_CELLS_PER_TURN } from '../../../base/limits/query.ts';
 import {
@@ -73,6 +77,8 @@ async function* blocksIn({ kernel }: SeriesGroups, open: OpenPartitions, context
   for (const batch of batchesOf(open, context)) {
     for (const rows of batch.vectors()) {
       if (filters.test(rows)) run.add(rows);
+      // Some aggregates, such as the first value, refer to rows of the batch. Their block must end
+      // with the batch, whose memory is then reused.
       const isLast = rows.slice + rows.endRow === batch.rows;
       if (!(isLast ? run.isComplete : run.isFull)) continue;
       yield run.partial();

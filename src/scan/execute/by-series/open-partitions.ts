@@ -1,6 +1,11 @@
 /**
- * Opens all scans of a tree of ordered operators as tiles, and matches their partitions. Objects
- * that are not cached are decoded, and stay in memory until the end.
+ * Loads the input of a `by-series` operator (window functions and ASOF joins), before by-series.ts
+ * runs it.
+ *
+ * Each scan is opened as tiles, and its series are grouped into *partitions*: those that are equal
+ * in the PARTITION BY or join keys. The leftmost scan determines which partitions exist, and each
+ * of them is matched with the partition of the same key in the other scans. Objects that are not
+ * cached are decoded, and stay in memory until drop() is called.
  */
 import { sumOf } from '../../../base/numbers/arithmetic.ts';
 import {
@@ -22,13 +27,14 @@ import { NearestRows } from './nearest-rows.ts';
 
 interface MatchedScan {
   readonly partitions: Partitions;
-  /** Its partition for each one of the leftmost scan. */
+  /** For each partition of the leftmost scan, the number of this scan's matching partition. */
   readonly numbers: Int32Array;
 }
 
 export interface OpenPartitions {
   readonly operator: BySeries;
   readonly scans: ReadonlyMap<Partition<Scan>, MatchedScan>;
+  /** Gives the strings of all tiles one range of codes. */
   readonly dictionary: JointDictionary;
   /** The rows of each partition, in all scans together and before their filters. */
   readonly sizes: readonly number[];
@@ -82,7 +88,7 @@ class Opener {
         : new Int32Array(partitions.count).map((_, at) => at);
       scans.set(leaf, { partitions, numbers });
       left ??= partitions;
-      // The rows are counted as they pass the filter.
+      // Opening has counted all rows. batches.ts counts those that pass the filter instead.
       const meter = readingOf(leaf.input, this.#context);
       if (meter) meter.rows = 0;
     }
@@ -95,6 +101,11 @@ class Opener {
     return { operator, scans, dictionary, sizes, rowsRead: 0, drop: this.drop };
   }
 
+  /**
+   * Loads one scan. The right side of an ASOF join may have *distant* objects, which lie entirely
+   * before or after all left rows. They are decoded nearest first, and only for as long as one may
+   * have a match (nearest-rows.ts).
+   */
   async #partitionsOf(leaf: Partition<Scan>, left: Partitions | undefined) {
     const { input: scan, keys } = leaf;
     const columns = keys.map((id) => columnOfScan(leaf, id)!);
@@ -116,6 +127,7 @@ class Opener {
     return divided(tiles);
   }
 
+  /** Opens these inputs of the scan. Resolves with undefined if too much has been decoded. */
   async #tilesOf(scan: Scan, splits: readonly Split[]): Promise<OpenTile[] | undefined> {
     const all: OpenTile[] = [];
     const fits = () => this.#decodedBytes <= this.#operator.decodedBytesMax;

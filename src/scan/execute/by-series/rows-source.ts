@@ -1,4 +1,8 @@
-/** Exposes the rows of ordered operators as a table that SQL reads. */
+/**
+ * Exposes the output rows of window functions and ASOF joins (by-series.ts) as a table that SQL
+ * reads. Each cursor computes them on demand, one batch at a time (batches.ts), and copies the
+ * requested columns into the engine's vectors.
+ */
 import { sumOf } from '../../../base/numbers/arithmetic.ts';
 import type { ScanColumn, ScanCursor, ScanSource } from '../../../engine/api.ts';
 import { columnTypeOf, type SeriesRows } from '../../../operators/api.ts';
@@ -59,6 +63,7 @@ export class RowsSource implements ScanSource {
     this.#open.drop();
   }
 
+  /** Keeps the error in `failure`, because the engine may not report what a cursor throws. */
   #nextOf(batches: Generator<Batch, void>): Batch | undefined {
     try {
       return batches.next().value ?? undefined;

@@ -1,6 +1,9 @@
 /**
- * Late materialization: fetches the columns of a result only for the rows that a search has found
- * in objects, and encodes them for the statement's thread.
+ * Collects the rows of objects that a search (search-rows.ts) has found, and encodes them for the
+ * thread that returns the statement's result. The output columns of a row group are decoded only
+ * after the filter has found rows in it (late materialization).
+ *
+ * The collected rows have a size limit. If they exceed it, the search gives up.
  */
 
 import type { OutputColumn, StoredColumn } from '../../../operators/api.ts';
@@ -45,7 +48,10 @@ export class FoundRows {
     return true;
   }
 
-  /** Decodes the string of each run of rows once. It stops when the limit is exceeded. */
+  /**
+   * Replaces the codes of the file's dictionary with strings that can be sent to another thread.
+   * Consecutive equal codes share one string. It stops when the size limit is exceeded.
+   */
   #texts({ codes, dictionary }: GatheredCodes): PartialColumn {
     const texts: string[] = [];
     let last = -1;

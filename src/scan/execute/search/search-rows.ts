@@ -1,7 +1,12 @@
 /**
- * Searches the splits of a scan for the few rows that its statement needs. Tiles are narrowed
- * without copying, and rows of objects are fetched. Several threads can thus search, and one return
- * the rows.
+ * Runs a *search*: a scan of which the statement needs only a few rows, because its filter is
+ * selective or because it has ORDER BY … LIMIT. execute.ts calls it. Several threads can each
+ * search some of the scan's tiles and objects (its *splits*), and the statement's own thread then
+ * returns the rows.
+ *
+ *     split               what the search returns for it
+ *     a tile in memory    a narrower descriptor of the same shared memory; no row is copied
+ *     an object           encoded copies of the matching rows (found-rows.ts)
  */
 
 import { assert } from '../../../base/assert.ts';
@@ -19,12 +24,13 @@ import { openRows } from '../open-tiles.ts';
 import { FoundRows } from './found-rows.ts';
 import { TopSearch } from './top-rows.ts';
 
-/** Resolves with undefined if too many rows of objects pass. */
+/** Resolves with undefined if the rows found in objects exceed the scan's `foundBytesMax`. */
 export async function searchRows(
   scan: Scan,
   thread: ReadingThread,
   reading: ReadContext,
 ): Promise<FragmentResult | undefined> {
+  // Every field is named, so that a new field of Scan fails to compile until it is handled here.
   const { splits, columns, filter, top, foundBytesMax = 0, ...others } = scan;
   const {
     kind: _kind,
@@ -59,7 +65,10 @@ export async function searchRows(
   return { blocks: rows.blocks, tiles };
 }
 
-/** Opens a scan whose splits are all in memory, without the rows beyond its limit. */
+/**
+ * Opens a scan whose splits are all in memory. If it has ORDER BY … LIMIT, the tiles are narrowed
+ * to the rows that can be among the first ones.
+ */
 export async function openNeededRows(
   { splits, filter, top }: Scan,
   thread: ReadingThread,
@@ -71,7 +80,11 @@ export async function openNeededRows(
   return await search.tiles();
 }
 
-/** Prunes the slices in which no row passes, until it is clear that many rows do. */
+/**
+ * Removes from the tiles each slice (up to 1,024 rows of one series) in which no row passes the
+ * filter. Once SEARCHED_ROWS_MAX rows have been kept, the remaining tiles are returned unchanged.
+ * The reader of the result applies the filter again in either case.
+ */
 async function trimmed(
   tiles: readonly OpenTile[],
   filters: Filter,

@@ -1,10 +1,15 @@
 /**
- * The top-N operator. It finds a bound on the first sort key of ORDER BY … LIMIT n, which is the
- * n-th smallest rank so far, and narrows vectors to the rows within it.
+ * Keeps the bound by which a scan for ORDER BY … LIMIT n skips rows: the n-th best value of the
+ * first sort key so far. top-rows.ts adds the rows that pass the scan's filter, one *vector* of up
+ * to 1,024 rows at a time, and uses narrow() to deselect the rows that are worse than the bound.
  *
- * A rank is a double that never decreases along the requested order. Different values may have the
- * same rank: times and large integers are rounded, and NaN and NULL count as infinite. All ties
- * with the bound therefore remain, and the statement sorts and limits the rows.
+ * Values are compared by their *rank*, a double for which smaller is better: the value itself in an
+ * ascending order, and its negation in a descending one. For ORDER BY x DESC LIMIT 2 over 5, 9 and
+ * 7, the ranks are -5, -9 and -7, and the bound is -7.
+ *
+ * Different values may have the same rank: times and large integers are rounded, and NaN and NULL
+ * count as infinite. All ties with the bound therefore remain, and the statement sorts and limits
+ * the rows afterwards.
  */
 
 import { noOtherFields } from '../../../base/fast-paths.ts';
@@ -43,11 +48,12 @@ export class TopBound implements Prefilter {
     this.#heap = new Float64Array(Math.max(1, count)).fill(Infinity);
   }
 
+  /** The n-th smallest rank so far. It is infinite until n rows have been added. */
   get bound(): number {
     return this.#heap[0]!;
   }
 
-  /** No row of the source has a smaller rank. */
+  /** Returns a lower bound on the ranks in a tile or object. One is known only for the time. */
   floorOf(source: Split): number {
     const times = this.#column.kind === 'time' ? timesOf(extentsOf([source])) : undefined;
     if (times === undefined) return -Infinity;
@@ -69,6 +75,7 @@ export class TopBound implements Prefilter {
     return smallest;
   }
 
+  /** Deselects the rows whose rank exceeds the bound. Returns false if no row is left. */
   narrow(rows: VectorRows): boolean {
     const { bound } = this;
     if (bound === Infinity) return true;
@@ -85,6 +92,9 @@ export class TopBound implements Prefilter {
     return rows.from < rows.until;
   }
 
+  /**
+   * The general case of narrow(), for vectors that the specialized comparison loops cannot handle.
+   */
   #narrowByRanks(rows: VectorRows): boolean {
     const { bound } = this;
     this.#rank(rows);
@@ -95,7 +105,10 @@ export class TopBound implements Prefilter {
     return count > 0;
   }
 
-  /** Returns NaN if nothing is known. */
+  /**
+   * Returns a lower bound on the ranks in a vector of an object, from its stored minimum and
+   * maximum. Returns NaN if nothing is known, as for the vectors of tiles.
+   */
   #floorOfVector({ source, slice }: VectorRows): number {
     if (source.reader !== undefined) return Number.NaN;
     const { bounds, nulls } = source.zoneOf(this.#column, slice);
@@ -103,6 +116,7 @@ export class TopBound implements Prefilter {
     return nulls === 'none' ? ofValues : Math.min(ofValues, this.#nullRank);
   }
 
+  /** A vector of a tile (a *slice*) has rows of only one series, which are sorted by time. */
   #isSorted(rows: VectorRows): rows is SliceRows {
     return this.#column.kind === 'time' && rows instanceof SliceRows;
   }
@@ -131,6 +145,7 @@ export class TopBound implements Prefilter {
     return this.#sign * (hi * 2 ** 32 + (lo >>> 0));
   }
 
+  /** Writes the ranks of the selected rows to RANKS. The view must be bound to these rows. */
   #rank(rows: VectorRows): void {
     const { from, until } = rows;
     const [sign, nullRank] = [this.#sign, this.#nullRank];
@@ -147,7 +162,7 @@ export class TopBound implements Prefilter {
     }
   }
 
-  /** Returns the new bound. */
+  /** Replaces the root of the heap with a smaller rank, and returns the new bound. */
   #replaceLargest(rank: number): number {
     const heap = this.#heap;
     let at = 0;

@@ -1,11 +1,16 @@
 /**
- * Finds the rows that ORDER BY … LIMIT n can return, from the first sort key and the filters alone.
+ * Finds the rows that ORDER BY … LIMIT n can return, by reading only the first sort key and the
+ * columns of the filter. search-rows.ts calls it.
  *
- *     first pass    tightens the bound (top-bound.ts), and notes the smallest rank of each vector
- *     second pass   visits only the vectors within the final bound
+ * A row's *rank* is its sort key as a number for which smaller is better, and the *bound* is the
+ * n-th smallest rank so far (top-bound.ts). Rows are read in *vectors* of up to 1,024, which in a
+ * tile are called *slices*.
  *
- * In the order of time, the nearest sources come first. Those beyond the bound are neither opened
- * nor deduplicated.
+ *     first pass    rank()               lowers the bound, and notes each vector's smallest rank
+ *     second pass   tiles() and fetch()  visit only the vectors that are within the final bound
+ *
+ * If the sort key is the time, tiles and objects are visited in the order of their best times.
+ * Those that lie entirely beyond the bound are neither opened nor deduplicated.
  */
 import { KERNEL_CELLS_PER_TURN } from '../../../base/limits/query.ts';
 import type { RowRange } from '../../../codecs/parquet/api.ts';
@@ -21,7 +26,9 @@ import { TopBound } from './top-bound.ts';
 interface RankedTile {
   readonly tile: OpenTile;
   readonly selection: RowSelection;
-  /** NaN marks the slices in which no row passes, because it is never within the bound. */
+  /**
+   * The smallest rank in each slice. It is NaN, which is never within the bound, if no row passes.
+   */
   readonly ranks: Float64Array;
 }
 
@@ -32,7 +39,7 @@ export class TopSearch {
   readonly #filters: Filter;
   readonly #deps: ObjectScanDeps;
   readonly #tiles: RankedTile[] = [];
-  /** The ranks of an object's vectors, by the position at which they start. */
+  /** The smallest rank in each vector of an object, by the position of the vector's first row. */
   readonly #objects = new Map<ObjectSplit, ReadonlyMap<number, number>>();
   #rowsInTurn = 0;
 
@@ -55,7 +62,7 @@ export class TopSearch {
     }
   }
 
-  /** Resolves with what is left of the tiles, in the order of their sources. */
+  /** Resolves with the tiles, narrowed to the rows within the bound, in the order of the scan. */
   async tiles(): Promise<readonly OpenTile[]> {
     const top = this.#top;
     const tiles: OpenTile[] = [];
@@ -70,7 +77,7 @@ export class TopSearch {
     return tiles.sort((a, b) => a.place - b.place);
   }
 
-  /** Fetches what is left of the objects. Resolves with false if that is too much. */
+  /** Adds the objects' rows within the bound to `found`. Resolves with false if it overflows. */
   async fetch(found: FoundRows): Promise<boolean> {
     const top = this.#top;
     for (const [object, ranks] of this.#objects) {

@@ -1,4 +1,11 @@
-/** Packs the values of one column in one row group, as packed-format.ts describes. Pure. */
+/**
+ * Compresses the values of one column in one row group (a *chunk*) for the column cache.
+ * pack-column.ts calls it, and packed-format.ts describes the result.
+ *
+ * For each *vector* of up to 1,024 rows, it finds a *frame*: a base and a scale with which all
+ * values become small unsigned integers, their *distances*. It then stores those in as few bytes as
+ * possible. The module's arrays are only scratch space, and no result depends on an earlier call.
+ */
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import type { CellKind } from '../../../operators/api.ts';
 import { HEADER, HEADER_BYTES, PLAIN_WIDTH, VALIDITY_BYTES } from './packed-format.ts';
@@ -58,13 +65,14 @@ export function packChunk(chunk: PlainChunk): { bytes: Uint8Array; values: numbe
       end += VALIDITY_BYTES;
     }
     writeValues(bytes.buffer, end, width, count);
+    // Rounds up to 8 bytes, so that the next vector can be read in place as doubles.
     end += (width * count + 7) & ~7;
     values += count;
   }
   return { bytes: bytes.slice(0, end), values };
 }
 
-/** Copies the values of these rows to `ints`, and returns their number. */
+/** Copies the values of these rows to `ints`, without the NULLs, and returns their number. */
 function gather({ kind, cells, validBits }: PlainChunk, from: number, until: number): number {
   const size = kind === 'double' || kind === 'integer' ? 2 : 1;
   if (validBits === undefined) {
@@ -88,6 +96,9 @@ function writeValues(buffer: ArrayBuffer, offset: number, width: number, count: 
   }
 }
 
+/**
+ * Each function computes the frame of the first `count` values in `ints`, and fills `distances`.
+ */
 const FRAMES: Readonly<Record<CellKind, (count: number) => Frame>> = {
   code: frameOfCodes,
   boolean: frameOfCodes,
@@ -105,7 +116,7 @@ function frameOfCodes(count: number, codes = ints): Frame {
   return { min, max, baseLow: min, baseHigh: 0, scale: 1, span: max - min };
 }
 
-/** Subtracts one integer of the vector from another. Beyond 2^53, the result is rounded. */
+/** Subtracts the 64-bit integer at index `b` from that at `a`. Beyond 2^53, it is rounded. */
 function difference(a: number, b: number): number {
   const low = (ints[2 * a]! >>> 0) - (ints[2 * b]! >>> 0);
   return (ints[2 * a + 1]! - ints[2 * b + 1]!) * HIGH + low;
@@ -125,7 +136,10 @@ function frameOfIntegers(count: number): Frame {
   return { min: rounded(smallest), max: rounded(largest), baseLow, baseHigh, scale, span };
 }
 
-/** Fills `distances`, unless one of them is not a whole number. */
+/**
+ * Whether all values differ from the one at index `smallest` by multiples of `scale`. If so,
+ * `distances` has those multiples.
+ */
 function areMultiples(count: number, smallest: number, scale: number): boolean {
   const inverse = 1 / scale;
   for (let at = 0; at < count; at++) {
@@ -151,7 +165,10 @@ function frameOfDoubles(count: number): Frame {
   return { min, max, baseLow: 0, baseHigh: 0, scale: 1, span: Infinity };
 }
 
-/** Fills `distances` with the scaled values, unless one would not be restored bit for bit. */
+/**
+ * Whether all values can be restored bit for bit from a 32-bit integer divided by `scale`. If so,
+ * `distances` has those integers.
+ */
 function areDecimals(count: number, scale: number): boolean {
   for (let at = 0; at < count; at++) {
     const value = doubles[at]!;

@@ -1,4 +1,8 @@
-/** Reads one column of an object in a query worker, and packs it for the column cache. */
+/**
+ * Reads one column of a Parquet object, and converts it to the compact format of the column cache
+ * (packed-format.ts). It runs in a query worker at the request of cache/column-cache.ts, and
+ * returns plain buffers that are then copied into shared memory.
+ */
 
 import type { DecodedChunk } from '../../../codecs/parquet/api.ts';
 import { movable } from '../../../host/threads/thread-messages.ts';
@@ -13,7 +17,7 @@ import { packPage } from './packed-texts.ts';
 export interface PackRequest {
   readonly kind: 'pack';
   readonly path: string;
-  /** The file must have it. */
+  /** The column to pack. It must exist in the file. */
   readonly column: ColumnContent;
 }
 
@@ -51,6 +55,7 @@ export async function packColumn(
   return { kind, values, texts: table.count, chunks, pages };
 }
 
+/** Returns how a column's values are stored. Strings are stored as codes of a dictionary. */
 export function kindOf(column: ColumnContent): CellKind {
   if (column.kind === 'time' || column.kind === 'version') return 'integer';
   if (column.kind !== 'measure' || column.type === 'varchar') return 'code';
@@ -63,7 +68,10 @@ function cellsOf(chunk: DecodedChunk, table: TextTable): Int32Array {
   return chunk.kind === 'boolean' ? new Int32Array(chunk.bytes) : recoded(chunk, table);
 }
 
-/** Replaces the codes of a row group with those of the whole column. */
+/**
+ * Each row group of a file has its own dictionary. This replaces its codes, in place, with those of
+ * one dictionary for the whole column, which is collected in `table`.
+ */
 function recoded({ encoded, bits, rows }: DecodedChunk, table: TextTable): Int32Array {
   const { indexes, count } = encoded!;
   const codes = new Int32Array(count);

@@ -1,6 +1,11 @@
 /**
- * Reads the vectors of a packed chunk. Each is widened when an operator asks for it, into memory
- * that stays in the processor's cache. Plain values without NULLs are read in place.
+ * Reads one row group of a column in the column cache (a *chunk*), for row-group-reader.ts. The
+ * chunk is stored in *vectors* of up to 1,024 rows, each as narrow distances from a base value
+ * (packed-format.ts).
+ *
+ * When an operator asks for a vector, it is *widened*: unpacked into full-size values, in a small
+ * buffer that stays in the processor's cache. A vector of plain values without NULLs is read in
+ * place.
  */
 
 import { instantiate, type WasmExports } from '../../../base/bytes/webassembly.ts';
@@ -21,15 +26,22 @@ type Loop = (from: number, to: number, end: number, ...frame: readonly number[])
 type Loops = WasmExports &
   Record<`widen${1 | 2 | 4}` | 'toIntegers' | 'toWholeDoubles' | 'toDoubles', Loop>;
 
-/** The addresses of a vector's distances, its 32-bit cells and its 64-bit cells. */
+/**
+ * The WebAssembly memory has three regions: NARROW for a vector's packed distances, WIDE for its
+ * 32-bit values, and WIDEST for its 64-bit values.
+ */
 const REGION_BYTES = 8 * CHUNK_ROWS_MAX + 256;
 const [NARROW, WIDE, WIDEST] = [0, REGION_BYTES, 2 * REGION_BYTES];
 
+/** Unpacks vectors with the SIMD loops of widen-loops.wat. Each thread has one instance. */
 class Widener {
   readonly #loops = instantiate<Loops>(WASM);
   readonly #ints = new Int32Array(this.#loops.memory.buffer);
 
-  /** Returns the cells of the values at `first`, which are valid until the next call. */
+  /**
+   * Unpacks the values of a vector, without its NULLs. `header` and `first` are the indexes in
+   * `slab` of its header and its first value. The result is valid until the next call.
+   */
   widen(kind: CellKind, slab: Int32Array, header: number, first: number): Int32Array {
     const loops = this.#loops;
     const count = slab[header + HEADER.values]!;
@@ -37,6 +49,7 @@ class Widener {
     const stored = slab.subarray(first, first + ((count * width + 3) >> 2));
     if (width === PLAIN_WIDTH) return stored;
     const low = slab[header + HEADER.baseLow]!;
+    // The base of an integer has 64 bits, and is added by toIntegers() after scaling.
     const base = kind === 'integer' ? 0 : low;
     const end = WIDE + 4 * count;
     this.#ints.set(stored, NARROW);
@@ -59,7 +72,9 @@ let widener: Widener | undefined;
 export class PackedChunk implements ColumnChunk {
   readonly dictionary: ColumnDictionary;
   readonly #kind: CellKind;
-  /** The slab of the current block, and the block's offset in it. */
+  /**
+   * The slab (a piece of shared memory) that holds the chunk. `#start` is its byte offset there.
+   */
   #slab = { ints: NO_INTS, doubles: NO_DOUBLES, bytes: NO_BYTES };
   #start = 0;
   #rows = 0;
@@ -76,6 +91,7 @@ export class PackedChunk implements ColumnChunk {
     this.dictionary = dictionary;
   }
 
+  /** Moves to the chunk of another row group. */
   moveTo(slabs: Slabs, address: number, rows: number): void {
     const slab = slabOf(address);
     this.#slab = { ints: slabs.i32[slab]!, doubles: slabs.f64[slab]!, bytes: slabs.u8[slab]! };
@@ -84,6 +100,7 @@ export class PackedChunk implements ColumnChunk {
     this.#widened = -1;
   }
 
+  /** Returns the minimum and maximum of the vector that begins at row `first`, from its header. */
   zoneOf(first: number): ZoneMap {
     const header = this.#headerOf(first);
     const zone = this.#zone;
@@ -93,6 +110,7 @@ export class PackedChunk implements ColumnChunk {
     return zone;
   }
 
+  /** Points `cells` at the vector that begins at row `first`. Returns false if it is all NULL. */
   locate(first: number, cells: VectorCells): boolean {
     const header = this.#headerOf(first);
     const nulls = this.#nullsOf(first, header);
@@ -140,6 +158,7 @@ export class PackedChunk implements ColumnChunk {
     const isWide = this.#kind === 'double' || this.#kind === 'integer';
     for (let word = 0, at = 0; at < values.length; word++) {
       for (let bits = slab[firstWord + word]!; bits !== 0 && at < values.length; ) {
+        // The row of the lowest bit that is set.
         const row = (word << 5) | (31 - Math.clz32(bits & -bits));
         if (isWide) {
           out[row << 1] = values[at++]!;

@@ -1,24 +1,33 @@
 /**
- * Defines how the column cache stores one column of an object: a block for each row group, and for
- * strings a dictionary of the whole column, with a block for each page. It exists only in memory.
+ * Defines how the column cache stores one column of an object. The format exists only in memory.
+ * pack-column.ts writes it, and packed-chunk.ts and packed-texts.ts read it.
+ *
+ * A column has one block of memory, a *chunk*, for each row group. A string column stores integer
+ * *codes*, and also has a dictionary of the whole column, with a block for each *page* of strings.
  *
  *     chunk    header of vector 0 │ header of vector 1 │ … │ [validity bits] values │ …
  *     page     offsets of the strings, and the end of the last │ 64-bit hashes │ UTF-8
  *
- * A vector has CHUNK_ROWS_MAX rows, and stores values only for those that are not NULL. Each is an
- * unsigned distance from the smallest (frame of reference), in the fewest bytes that hold them all:
+ * A *vector* has up to CHUNK_ROWS_MAX rows, and stores values only for those that are not NULL.
+ * Each is an unsigned distance from the smallest (frame-of-reference encoding). The vector's
+ * *width* is the fewest bytes, of 0, 1, 2 and 4, that hold every distance. A value is restored as
+ * follows:
  *
  *     codes and booleans   base + distance
  *     integers and times   base + distance × scale
  *     short decimals       (base + distance) ÷ scale
  *
- * A constant vector has width 0, and one of width 8 has the plain values.
+ * For example, 20.5, 20.7 and 21.0 have scale 10, base 205 and the distances 0, 2 and 5, of width
+ * 1. A constant vector has width 0. Values that fit none of this are stored plain, with width 8.
  */
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 
 /** A header begins with the smallest and the largest value as doubles. A NaN makes both NaN. */
 export const HEADER_BYTES = 40;
-/** The indexes of its 32-bit fields. `offset` counts bytes from the start of the chunk. */
+/**
+ * The indexes of the header's 32-bit fields. `values` is the number of rows that are not NULL, and
+ * `offset` locates the vector's data, in bytes from the start of the chunk.
+ */
 export const HEADER = {
   baseLow: 4,
   baseHigh: 5,

@@ -1,4 +1,12 @@
-/** Writes and reads the dictionary of a cached column (packed-format.ts). */
+/**
+ * Writes and reads the dictionary of a string column in the column cache. The rows store a *code*,
+ * which is the index of their string in the dictionary. The strings are stored in *pages* of
+ * PAGE_TEXTS, so that a large dictionary needs no contiguous memory. A page of n strings has:
+ *
+ *     n + 1 offsets of 32 bits   where each string begins in the page, and where the last one ends
+ *     n hashes of 64 bits        so that queries need not hash the strings again
+ *     the strings in UTF-8
+ */
 import { hash32, hash32Range } from '../../../base/bytes/hash.ts';
 import type { Utf8Span } from '../../../base/bytes/utf8-span.ts';
 import { byteOf, type Slabs, slabOf } from '../../../memory/api.ts';
@@ -8,7 +16,7 @@ import { NO_BYTES } from '../../kernel/rows/vector.ts';
 import type { TextTable } from '../../kernel/texts/text-table.ts';
 import { PAGE_SHIFT, PAGE_TEXTS } from './packed-format.ts';
 
-/** Returns the page that begins with code `first`. A code is one less than the table's ordinal. */
+/** Returns the page that begins with code `first`. TextTable counts from 1, and codes from 0. */
 export function packPage(table: TextTable, first: number): Uint8Array {
   const count = Math.min(PAGE_TEXTS, table.count - first);
   const { bytes: heap, from: start } = table.utf8(first + 1);
@@ -66,6 +74,7 @@ export class PackedTexts implements ColumnDictionary {
     into[to + 1] = ints[at + 1]!;
   }
 
+  /** Finds a string by a linear search of the hashes. Returns -1 if the column does not have it. */
   codeOf(text: string): number {
     const hash = hash32(text) | 0;
     for (const [page, address] of this.#pages.entries()) {
