@@ -1,12 +1,24 @@
 /**
- * Runs a kernel over tiles: reads one series group at a time, and fills blocks of results.
+ * Computes a filtered GROUP BY without SQL, over rows that are in memory. scan/execute/aggregate/
+ * uses it for tiles, which store their rows by series and time. vector-run.ts does the same for
+ * rows in any order. The terms are:
  *
- *   advance(cells) … advance(cells) ─► true     a block is complete: slots 0 … slots.count - 1
- *   next(), advance(cells) … ─► true            the next one; after the last, `isOver`
+ *     kernel         the filter, the grouping keys and the aggregates (operators/kernel.ts)
+ *     slice          up to 1,024 rows of one series in one tile, in order of time
+ *     series group   all series that are equal in the keys that are dimensions or the measure name
+ *     slot           the index of one result row in the arrays that hold the aggregates' states
+ *     cell           the unit of work, which is about the cost of reading one value
  *
- * A group never spans two blocks. A block has about BLOCK_SLOTS slots, or more if a single group
- * has more. Memory therefore depends on the largest group, not on the size of the result. advance()
- * returns after about the given number of cells, so that the thread can handle messages in between.
+ * One series group is read completely before the next, so its results are final at once. They are
+ * returned in blocks:
+ *
+ *     advance(cells) … advance(cells) ─► true     a block is complete: slots 0 … slots.count - 1
+ *     next(), advance(cells) … ─► true            the next one; after the last, `isOver`
+ *
+ * A block ends after the series group with which it reaches BLOCK_SLOTS slots, or with which its
+ * states become large. Memory therefore depends on the largest series group, not on the size of the
+ * result. advance() returns after about the given number of cells, so that the thread can handle
+ * messages in between.
  */
 
 import { assertDefined } from '../../base/assert.ts';
@@ -33,25 +45,27 @@ import { States } from './states/states.ts';
 import type { OrdinalCache } from './texts/ordinal-cache.ts';
 import { ScanOrdinals } from './texts/text-ordinals.ts';
 
-/** A block with this many slots is complete when its current group ends. */
+/** A block with this many slots is complete when its current series group ends. */
 export const BLOCK_SLOTS = 16_384;
 export class KernelRun implements GroupBlocks {
   readonly groupsExpected: number;
   /**
-   * Each slot has the number of its group of series, the halves of its bin's start, and a number
-   * for its value, if a key has values.
+   * Maps the keys of the current block to slots. A key consists of three or four integers: the
+   * number of the series group, the low and high 32 bits of the time bin's start, and, if the
+   * kernel groups by measures or expressions, one number for their values.
    */
   readonly slots: GroupTable | SlotList | BinSlots;
+  /** The key of the rows that are being added. #bins and #values write their parts of it. */
   readonly #slotKeys: Int32Array;
   readonly columns: readonly ResultColumn[];
-  /** The number of rows that were read, or passed over because their times were enough. */
+  /** The number of rows in the slices visited so far, before the filters on times and measures. */
   rowsRead = 0;
   /** Present for EXPLAIN ANALYZE. It counts the rows that pass the filters. */
   meter: Reading | undefined;
-  /** The current block is the last one. */
+  /** Whether the current block is the last one. */
   isOver = false;
   isOnlyBlock = false;
-  /** The current block is complete. */
+  /** Whether the current block is complete. */
   #isReady = false;
   readonly #kernel: ScanKernel;
   readonly #groups: SeriesGroups;
@@ -60,12 +74,15 @@ export class KernelRun implements GroupBlocks {
   readonly #bins: TimeBins | undefined;
   readonly #values: ValueGroups | undefined;
   readonly #rows: SliceRows | undefined;
+  /** The position at which advance() resumes. A segment is all slices of one series in one tile. */
   #group = 0;
   #isGroupBegun = false;
   #segment = NO_SEGMENT;
   /** The next slice of the segment, or -1 before its first one. */
   #slice = -1;
+  /** The number of slots for which the states have memory. */
   #reserved = 0;
+  /** Whether next() has been called, so that the current block is not the first. */
   #hasMoved = false;
 
   constructor(kernel: ScanKernel, tiles: readonly OpenTile[], cache?: OrdinalCache) {
@@ -99,7 +116,7 @@ export class KernelRun implements GroupBlocks {
     this.columns = [...this.#keyColumns(kernel.keys), ...this.#states.columns];
   }
 
-  /** Adds rows of the bin that #slotKeys has. */
+  /** Assigns slots to the rows at these positions, which all belong to the bin in #slotKeys. */
   readonly #addRun = (from: number, until: number): void => {
     if (this.#values === undefined) RUNS.push(this.slots.slotOf(this.#slotKeys), from, until);
     else {
@@ -168,7 +185,7 @@ export class KernelRun implements GroupBlocks {
     if (this.#kernel.keys.length === 0) this.#reserve(this.slots.slotOf(this.#slotKeys));
   }
 
-  /** Returns the cost, counted in cells. */
+  /** Filters and aggregates the rows of one slice. Returns the cost, counted in cells. */
   #addSlice(segment: number, slice: number): number {
     const rows = assertDefined(this.#rows, 'rows of a tile').begin(
       this.#groups.tileOf(segment),
@@ -180,6 +197,7 @@ export class KernelRun implements GroupBlocks {
     return COSTS.sliceCells + count * (1 + this.#states.accumulators.length);
   }
 
+  /** Finds the slots of the selected rows, and then adds the rows to the states. */
   #addRows(rows: SliceRows): void {
     if (this.meter !== undefined) this.meter.rows += rows.until - rows.from;
     RUNS.count = 0;
@@ -191,6 +209,7 @@ export class KernelRun implements GroupBlocks {
     this.#states.add(rows, RUNS, this.#values?.rowSlots);
   }
 
+  /** Grows the states, if necessary, so that they include this slot. */
   #reserve(slot: number): void {
     if (slot < this.#reserved) return;
     this.#reserved = this.slots.capacity;

@@ -1,7 +1,8 @@
 /**
- * Allocates the zeroed typed arrays of a statement. Allocating and freeing memory outside the heap
- * costs a small query more than reading its rows, so small arrays are cut from a shared slab, as in
- * Node's pool of buffers. No part of a slab is ever used twice.
+ * Allocates the zeroed typed arrays in which a statement keeps its groups, states and results.
+ * Allocating and freeing memory outside the heap costs a small query more than reading its rows.
+ * Small arrays are therefore views of a larger buffer, the slab, as in Node's pool of buffers. No
+ * part of a slab is ever used twice.
  *
  * An array keeps its whole slab alive, so it must not be cached beyond its statement. Code that
  * uses its `buffer` must respect its `byteOffset` and its length.
@@ -39,7 +40,7 @@ export function extendedDoubles(old: Float64Array, length: number): Float64Array
   return doubles;
 }
 
-/** Returns an offset in the slab, which this may replace. */
+/** Reserves bytes, and returns their offset in `slab`. A full slab is replaced first. */
 function reserve(bytes: number): number {
   if (usedBytes + bytes > slab.byteLength) {
     slab = new ArrayBuffer(SLAB_BYTES);

@@ -1,6 +1,13 @@
 /**
- * Aggregates vectors from any source, in any order, into one block of groups. It treats dimensions
- * and times like measures, so many short series cost what a few long ones cost.
+ * Computes a GROUP BY without SQL, over rows that arrive in any order. scan/execute/aggregate/ and
+ * scan/execute/by-series/ pass it vectors (up to 1,024 rows) that they have already filtered. The
+ * keys and aggregates are described by a kernel (operators/kernel.ts).
+ *
+ * Unlike kernel-run.ts, it does not need the rows by series. It looks up dimensions and times like
+ * any other key, so many short series cost no more than a few long ones. Each group gets a slot,
+ * its index in the arrays of the aggregates' states, and no group is final before the last row. To
+ * limit the memory, a caller can take the groups with partial() when the run `isFull`, start a new
+ * run, and merge the results later.
  */
 
 import { assert } from '../../base/assert.ts';
@@ -34,6 +41,7 @@ export class VectorRun implements GroupBlocks {
   readonly columns: readonly ResultColumn[];
   readonly isOnlyBlock = true;
   readonly ordinals: ScanOrdinals;
+  /** The caller maintains this count, because only the caller sees the rows before the filters. */
   rowsRead = 0;
   /** Present for EXPLAIN ANALYZE. It counts the rows that are added. */
   meter: Reading | undefined;
@@ -45,7 +53,10 @@ export class VectorRun implements GroupBlocks {
   #codes: CodeSlots | undefined;
   #share: RowShare | undefined;
 
-  /** The caller applies the filters. Memory for the expected groups is touched only when used. */
+  /**
+   * `ordinals` assigns integers to the strings of the keys. `groupsExpected` is the initial
+   * capacity, whose memory is touched only when it is used.
+   */
   constructor(kernel: ScanKernel, ordinals: ScanOrdinals, groupsExpected = 0) {
     const { keys, aggregates, ...filters } = kernel;
     const { time: _time, seriesFilters: _series, rowFilters: _rows, ...rest } = filters;
@@ -72,7 +83,10 @@ export class VectorRun implements GroupBlocks {
     return this.slots.count;
   }
 
-  /** Whether a block that is merged with others should end with the current row group. */
+  /**
+   * Whether the caller should take partial() and start a new run before it reads the next row
+   * group. That is always so for `first` and `last`, whose states point into the current one.
+   */
   get isComplete(): boolean {
     return this.isFull || refersToRows(this.#kernel);
   }
@@ -88,8 +102,9 @@ export class VectorRun implements GroupBlocks {
   }
 
   /**
-   * Prepares for many groups. The rows of each source must then come one after another. With
-   * `hashed`, it ignores the rows that other threads take.
+   * Switches to a faster lookup (groups/code-slots.ts) if the only key is a string. All rows of one
+   * tile or row group must then be added before those of the next. With `hashed`, the run ignores
+   * the rows whose hash belongs to another thread.
    */
   expectMany(hashed?: HashedRows): void {
     this.#share = hashed && new RowShare(hashed, this.ordinals);
@@ -116,7 +131,7 @@ export class VectorRun implements GroupBlocks {
     this.#states.add(rows, RUNS, this.#codes?.slots ?? values?.rowSlots);
   }
 
-  /** Returns the groups of a kernel whose only key is a string. */
+  /** Returns the distinct strings of the kernel's only key, as the set for `IN (SELECT …)`. */
   keys(): TextSet {
     const [key] = this.#kernel.keys;
     assert(key !== undefined && key.kind !== 'bin', 'a sub-query has a key');
@@ -127,6 +142,7 @@ export class VectorRun implements GroupBlocks {
     return { table, ordinals: this.slots.cells[0]!.subarray(0, this.slots.count) };
   }
 
+  /** Returns the groups with their unfinished states, to be merged with those of other runs. */
   partial(): PartialGroups {
     const groups = this.slots.count;
     return partialGroups(this.#kernel, this.columns, { groups, ...this.#states.shared(groups) });

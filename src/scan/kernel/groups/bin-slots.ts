@@ -1,7 +1,10 @@
 /**
- * Assigns slots to the groups of a kernel whose keys are only a group of series and a time bin. It
- * numbers them as a GroupTable does, but rarely needs to hash them, because the groups of series
- * are read one after another and the bins of each series ascend:
+ * Assigns slots for kernel-run.ts when a query groups only by dimensions, the measure name and a
+ * time bin. A slot is the index of a result row in the arrays of the aggregates' states. Its key is
+ * a series group (all series with the same values of those columns) and the start of a bin.
+ *
+ * The slots are the same as those of a GroupTable, which is a hash table. But hashing is rarely
+ * needed, because series groups are read one after another and the bins of each series ascend:
  *
  *     a bin after all others of its group          gets the next slot
  *     the bin in the slot after the previous one   is found there: series mostly have the same bins
@@ -11,7 +14,7 @@ import { GroupTable } from '../../../base/collections/group-table.ts';
 import { compareInt64 } from '../../../base/numbers/int64.ts';
 import { extendedInts, newInts } from '../small-arrays.ts';
 
-/** A key consists of the number of a group of series, and the halves of a bin's start. */
+/** A key has three integers: the series group, and the low and high 32 bits of the bin's start. */
 export const BINNED_INTS = 3;
 const GROUP = 0;
 const LOW = 1;
@@ -28,7 +31,7 @@ export class BinSlots {
   #latest = 0;
   /** The slot that was returned last. */
   #previous = 0;
-  /** Holds the keys of the first `count` slots, by its own count. */
+  /** The hash table, with the keys of the slots below `#index.count`. #lookUp() adds the others. */
   #index: GroupTable | undefined;
   readonly #indexed = new Int32Array(BINNED_INTS);
 
@@ -51,7 +54,7 @@ export class BinSlots {
     return this.#previous;
   }
 
-  /** Returns `count` if the key is new. */
+  /** Returns the slot of the key, or `count` if the key is new. */
   #find(key: Int32Array): number {
     const { count, cells } = this;
     if (count === 0 || cells[GROUP]![this.#first] !== key[GROUP]) {

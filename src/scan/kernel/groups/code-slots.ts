@@ -1,7 +1,14 @@
 /**
- * Groups rows by the codes that their own source has for a string key. Each distinct code is
- * translated once, and a row then costs one lookup, in one array. With many groups, the number of
- * such arrays decides the speed, because they compete for the processor's caches.
+ * Finds the group of each row when the only GROUP BY key is a string with many distinct values.
+ * vector-run.ts uses it instead of value-groups.ts after expectMany().
+ *
+ * A row stores a string as a code in the dictionary of its source, a tile or row group. The general
+ * path takes two lookups for each row:
+ *
+ *     code ─► ordinal (the string's number in the whole scan) ─► slot (the index of its group)
+ *
+ * This class caches the slot of each code, so that a row takes one lookup in one array. With many
+ * groups that matters, because the arrays compete for the processor's caches.
  */
 import { grownInts } from '../../../base/collections/group-table.ts';
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
@@ -12,11 +19,11 @@ import { NO_DICTIONARY, NO_INTS } from '../rows/vector.ts';
 import type { TextOrdinals } from '../texts/text-ordinals.ts';
 import { NULL_NUMBER } from './key-values.ts';
 
-/** Translating one code by itself takes as long as translating this many in a row. */
+/** Translating one code on demand takes as long as translating this many in a sequential pass. */
 const CODES_PER_MISS = 32;
 
 export class CodeSlots {
-  /** The result of lookUp(), by position. */
+  /** The result of lookUp(): the slot of each selected row, by its position in the selection. */
   readonly slots = new Int32Array(CHUNK_ROWS_MAX);
   readonly #missed = new Int32Array(CHUNK_ROWS_MAX);
   readonly #view: ColumnView;
@@ -25,9 +32,11 @@ export class CodeSlots {
   #dictionary = NO_DICTIONARY;
   /** For each code of the dictionary, one more than its slot, or 0 if that is not known yet. */
   #entries = NO_INTS;
-  /** The entries of earlier sources, by ordinal plus 1. */
+  /**
+   * Like #entries, but indexed by ordinal plus 1, so it stays valid from one source to the next.
+   */
   #known = NO_INTS;
-  /** After this many further new codes, all those with known strings are translated at once. */
+  /** After this many further codes have been translated singly, #translateKnown() runs. */
   #missesLeft = 0;
 
   constructor(column: Operand, ordinals: TextOrdinals, slotOf: (ordinal: number) => number) {
@@ -45,6 +54,7 @@ export class CodeSlots {
     else if (!this.#lookUpKnown(rows)) this.#translateNew(rows);
   }
 
+  /** Starts with empty entries if the rows have another dictionary than the previous ones. */
   #enter({ source }: VectorRows): void {
     const { dictionary } = this.#view.stored;
     this.#ordinals.bind(source, dictionary);
@@ -54,7 +64,10 @@ export class CodeSlots {
     this.#missesLeft = Math.ceil(dictionary.size / CODES_PER_MISS);
   }
 
-  /** Returns false if a code is new. Without a branch, several cache misses can overlap. */
+  /**
+   * Looks up the slots of all rows, and writes -1 for a code that has not been translated. Returns
+   * false if there is such a code. The loop has no branch, so several cache misses can overlap.
+   */
   #lookUpKnown({ order, from, until }: VectorRows): boolean {
     const { ints, base } = this.#view;
     const { slots } = this;
@@ -68,6 +81,7 @@ export class CodeSlots {
     return signs >= 0;
   }
 
+  /** Completes #lookUpKnown() by translating the codes at the positions that have -1. */
   #translateNew({ order, from, until }: VectorRows): void {
     const { ints, base } = this.#view;
     const { slots } = this;
@@ -106,6 +120,7 @@ export class CodeSlots {
     return this.#known[ordinal + 1]!;
   }
 
+  /** Fills the entries of all codes whose strings already have an ordinal and a slot. */
   #translateKnown(): void {
     const { mapping } = this.#ordinals;
     const entries = this.#entries;

@@ -1,4 +1,8 @@
-/** Encodes partial groups for another thread or process. */
+/**
+ * Serializes partial groups, the unfinished results of a GROUP BY over some of the rows
+ * (partial-groups.ts). The aggregates in scan/execute/ use it to send their groups to the thread or
+ * process that merges them.
+ */
 
 import { deserialize, serialize } from 'node:v8';
 import { movable } from '../../../host/threads/thread-messages.ts';

@@ -1,4 +1,12 @@
-/** Assigns numbers to the distinct values of a grouping key, and turns them back into results. */
+/**
+ * Assigns a small integer, its number, to each distinct value of one GROUP BY key, and writes the
+ * values back into a result column at the end. Groups can then be identified by integers alone,
+ * whatever the types of their keys. value-keys.ts uses it for rows, and merged-groups.ts for the
+ * groups of other threads.
+ *
+ * NULL has the number 0. A string has its ordinal in a TextTable. Any other value is a cell of 64
+ * bits, which is given as its low and high halves and looked up in a hash table.
+ */
 import { GroupTable } from '../../../base/collections/group-table.ts';
 import type { ColumnType } from '../../../engine/api.ts';
 import type { ResultColumn } from '../results/results.ts';
@@ -26,7 +34,10 @@ export class KeyValues {
   readonly texts: TextTable;
   readonly #cells = new GroupTable(2);
   readonly #cell = new Int32Array(2);
-  /** High halves of the first cells: 0 and -0 are equal, and are written differently. */
+  /**
+   * The original high half of each value, for the results. The hash table has the normalized value,
+   * so a group that first had -0 would otherwise be returned as 0.
+   */
   readonly #highs: number[] = [];
 
   constructor(type: ColumnType, texts = new TextTable()) {
@@ -39,7 +50,7 @@ export class KeyValues {
     return this.texts.count + this.#cells.count;
   }
 
-  /** Numbers a value by the halves of its cell. Booleans have only the first one. */
+  /** Returns the number of a 64-bit value. A boolean is 0 or 1 in `low`. */
   ofCell(low: number, high: number): number {
     this.#cell[0] = low;
     this.#cell[1] = high;
@@ -65,7 +76,7 @@ export class KeyValues {
     });
   }
 
-  /** Returns the column of results whose slots have values with these numbers. */
+  /** Returns the result column of this key. `numberOf` gives the number of each group's value. */
   column(numberOf: (slot: number) => number): ResultColumn {
     if (this.#type === 'varchar') return this.#textColumn(numberOf);
     return {

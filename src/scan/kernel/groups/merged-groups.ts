@@ -1,6 +1,11 @@
 /**
- * Merges the partial groups of several kernels, each of which read some of the rows. The result
- * equals that of one kernel over all rows, except that doubles are summed in a different order.
+ * Computes the final step of a GROUP BY that was done in parts, for scan/execute/aggregate/ and
+ * scan/execute/by-series/. Each part is the output of a kernel (a filter and aggregation without
+ * SQL) over some of the rows: keys and unfinished states (partial-groups.ts). Groups with equal
+ * keys get the same slot, an index into the arrays of states, and their states are combined.
+ *
+ * The result equals that of one kernel over all rows, except that doubles are summed in a different
+ * order.
  *
  *   PartialGroups (host a, bin 1: count 3) ──┐
  *   PartialGroups (host a, bin 1: count 2) ──┴─► slot 0: count 5 ──► a table of SQL
@@ -29,6 +34,7 @@ export class MergedGroups implements GroupBlocks {
   rowsRead = 0;
   readonly #kernel: ScanKernel;
   readonly #states: AggregateStates;
+  /** The first and the last row of each group, if aggregates such as max_by(x, time) need them. */
   readonly #edges = new Map<Edge, MergedEdges>();
   /** The values of each key; undefined for the bin. */
   readonly #values: readonly (KeyValues | undefined)[];
@@ -67,6 +73,7 @@ export class MergedGroups implements GroupBlocks {
     return partialGroups(this.#kernel, this.columns, { groups, states, edges });
   }
 
+  /** Returns the slot of each incoming group. Keys that are new get new slots. */
   #slotsOf(groups: number, keys: readonly PartialColumn[]): Int32Array {
     const cells = keys.flatMap((key, at) => this.#cellsOf(key, at, groups));
     const combination = new Int32Array(cells.length);
@@ -81,7 +88,10 @@ export class MergedGroups implements GroupBlocks {
     return slotOf;
   }
 
-  /** Returns the integers that identify a key: the halves of a bin, or the id of a value. */
+  /**
+   * Describes the integers that identify one key: the low and high halves of a bin's start, or the
+   * number of a value. That of a group is `from[group * step + offset]`.
+   */
   #cellsOf(column: PartialColumn, at: number, groups: number) {
     const values = this.#values[at];
     if (values === undefined) {
@@ -127,6 +137,7 @@ function cellsOf(key: KernelKey): number {
   return key.kind === 'bin' ? 2 : 1;
 }
 
+/** The values that one merged part has in its first or last rows, for each aggregate. */
 interface EdgeInput {
   readonly values: PartialGroups['values'];
   /** The dictionaries of the string columns among `values`. */
@@ -134,12 +145,15 @@ interface EdgeInput {
 }
 
 /**
- * Picks the first or last row of each group from the candidates of several kernels. On equal
- * timestamps their arrivals decide, and then the first tile wins, as when one kernel reads all.
+ * Merges aggregates that take their value from the first or last row of a group by time, which is
+ * called its edge. Each part offers one row for each group. Among rows with equal times, the time
+ * of writing (arrival) decides if there is one. Otherwise the source that comes first in the scan
+ * wins, as when one kernel reads all rows.
  */
 export class MergedEdges {
   #timeLow: Int32Array = new Int32Array(0);
   #timeHigh: Int32Array = new Int32Array(0);
+  /** The `place` of each row: the position of its tile or object among the sources of the scan. */
   #ordinal: Int32Array = new Int32Array(0);
   /** Empty unless the inputs have arrivals. */
   #arrivals: Int32Array = new Int32Array(0);
@@ -187,6 +201,7 @@ export class MergedEdges {
     }
   }
 
+  /** Whether the incoming row at `at` should replace the row that the slot has. */
   #isNearer(slot: number, { timeLow, timeHigh, place, arrivals }: EdgeState, at: number): boolean {
     if (this.#input[slot] === 0) return true;
     const sign =
@@ -197,7 +212,7 @@ export class MergedEdges {
     return this.#isLast ? sign > 0 : sign < 0;
   }
 
-  /** Returns the times and source ordinals of the rows, for a further merge. */
+  /** Returns the times and places of the rows, for a further merge. */
   shared(slots: number): EdgeState {
     return {
       timeLow: this.#timeLow.subarray(0, slots),
@@ -224,6 +239,7 @@ export class MergedEdges {
             out.putCodes(dictionary, column.codes, { from: group, until: group + 1, row });
           } else if (column === undefined || column.isNull?.[group] === 1) out.setNull(row);
           else if (out.type === 'boolean') {
+            // Booleans take one byte each, so four of them share an integer.
             bytes[row] = column.cells32[group >> 2]! >>> ((group & 3) * 8);
           } else {
             cells32[row * 2] = column.cells32[group * 2]!;

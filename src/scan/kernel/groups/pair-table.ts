@@ -1,6 +1,10 @@
 /**
- * Assigns dense numbers to pairs of integers, in order of first appearance. Unlike a GroupTable, it
- * keeps the pairs in its buckets, so a lookup touches one cache line, and it takes whole vectors.
+ * A hash table that numbers pairs of integers 0, 1, 2 … in order of first appearance.
+ * value-groups.ts uses it to combine two GROUP BY keys into one integer, and
+ * states/distinct-texts.ts for its sparse bitmaps.
+ *
+ * Unlike a GroupTable, it stores the pairs in its buckets, so a lookup touches one cache line, and
+ * it can number a whole array of pairs in one call.
  */
 import { grownInts } from '../../../base/collections/group-table.ts';
 import type { RowRange } from '../rows/column-view.ts';
@@ -8,7 +12,9 @@ import type { RowRange } from '../rows/column-view.ts';
 /** A bucket has a pair, and one more than its number. That is 0 in an empty bucket. */
 const BUCKET_INTS = 3;
 const BUCKETS_MIN = 64;
-/** A pair of integers with this many bits each is an index, and needs no hash. */
+/**
+ * If both integers fit this many bits, numberAll() finds their pair in an array, without hashing.
+ */
 const SMALL_BITS = 7;
 
 export class PairTable {
@@ -27,7 +33,7 @@ export class PairTable {
     this.#small ??= new Int32Array(1 << (2 * SMALL_BITS));
     const small = this.#small;
     for (let at = from; at < until; ) {
-      // This loop calls nothing, so that its arrays are looked up once.
+      // This loop over known small pairs makes no calls, so V8 loads its arrays only once.
       for (; at < until; at++) {
         const left = lefts[at]!;
         const right = rights[at]!;
@@ -51,6 +57,7 @@ export class PairTable {
     return stored > 0 ? stored - 1 : this.#add(bucket, left, right);
   }
 
+  /** Returns the offset of the pair's bucket, or of the empty one where it belongs. */
   #bucketOf(left: number, right: number): number {
     const buckets = this.#buckets;
     const hash = Math.imul(Math.imul(left, 0x85ebca6b) + right, 0x9e3779b1);

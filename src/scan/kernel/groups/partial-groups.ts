@@ -1,10 +1,13 @@
 /**
- * Defines partial aggregates: the groups that a kernel computed from some of a statement's rows.
- * They are plain data, sent to the thread or process that merges them (merged-groups.ts).
+ * Defines partial aggregates: the groups that a kernel (a filter and aggregation without SQL) has
+ * computed from some of a statement's rows. kernel-run.ts, vector-run.ts and summed-groups.ts
+ * produce them. They are plain data, sent to the thread or process that merges them
+ * (merged-groups.ts).
  *
- *   keys     the key values of each group
- *   states   intermediate aggregate states, such as sums and counts instead of means
- *   values   the value of each aggregate that is a column of the first or last row
+ *     keys     the key values of each group
+ *     states   intermediate aggregate states, such as sums and counts instead of means
+ *     edges    the time of each group's first or last row, if an aggregate such as max_by needs it
+ *     values   the value that each such aggregate has in that row
  */
 
 import { assert, assertDefined } from '../../../base/assert.ts';
@@ -24,14 +27,18 @@ export interface GroupStates {
 }
 
 /**
- * The time of the row found for each group, and in `place` the source ordinal of its tile, which is
- * -1 if no row was found.
+ * Identifies the first or last row of each group. It has the low and high 32 bits of the row's
+ * time, and in `place` the position of its tile or object among the sources of the scan, which
+ * breaks ties. `place` is -1 if the group has no row.
  */
 export type EdgeState = {
   readonly timeLow: Int32Array;
   readonly timeHigh: Int32Array;
   readonly place: Int32Array;
-  /** The low and the high half of each row's arrival, if the kernel names one. NULL is 0. */
+  /**
+   * The low and high half of the time at which each row was written, if the kernel breaks ties by
+   * it. NULL is 0.
+   */
   readonly arrivals?: Int32Array;
 };
 
@@ -99,7 +106,7 @@ export function mergedBytes({ groups, keys, states, values }: PartialGroups): nu
   return groups * SLOT_BYTES + sumOf(parts, bytesOf);
 }
 
-/** The output of one kernel, or the merged output of several. */
+/** The groups of one kernel, or the merged groups of several, to be read one block at a time. */
 export interface GroupBlocks {
   /** The columns of the current block: first the keys, then the aggregates. */
   readonly columns: readonly ResultColumn[];

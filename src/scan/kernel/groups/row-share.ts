@@ -1,6 +1,10 @@
 /**
- * Selects one thread's rows, by the hash of a column. Every thread reads that column of all rows,
- * and a row is selected by exactly one of them. Rows with equal values go to the same thread.
+ * Divides a GROUP BY among threads by hash partitioning, so that they need not merge the same
+ * strings or groups afterwards. Every thread reads one column of all rows, hashes each value to a
+ * byte, and keeps the rows whose hash is in its own range, its share. Each row is thus kept by
+ * exactly one thread, and rows with equal values by the same one.
+ *
+ * vector-run.ts applies it to each vector (up to 1,024 rows) before it groups the rows.
  */
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import type { ColumnType } from '../../../engine/api.ts';
@@ -10,7 +14,7 @@ import type { VectorRows } from '../rows/open-tile.ts';
 import { viewOf } from '../rows/row-values.ts';
 import type { ScanOrdinals, TextOrdinals } from '../texts/text-ordinals.ts';
 
-/** Hashes are odd bytes, so that 0 can stand for one that is not known yet. This is that of NULL. */
+/** The hash of NULL. All hashes are odd, so that 0 can stand for one that is not known yet. */
 const NULL_HASH = 1;
 
 export class RowShare {
@@ -54,7 +58,8 @@ export class RowShare {
     ordinals.bind(source, stored.dictionary);
     const known = ordinals.hashesOfCodes;
     let areKnown = Number(valid === undefined && known.length >= stored.dictionary.size);
-    // This loop has no branch, so that the processor can wait for several cache misses at once.
+    // Tries the cached hashes first. `areKnown` stays 1 only if all are odd, and so known. The loop
+    // has no branch, so that the processor can wait for several cache misses at once.
     if (areKnown === 1) {
       for (let at = from; at < until; at++) {
         const hash = known[ints[(base + order[at]!) | 0]!]!;

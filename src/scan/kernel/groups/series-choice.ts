@@ -5,6 +5,10 @@
  *
  * This is the usual way to query single-measure tables. Object summaries can serve such queries,
  * because each summary cell covers a single series.
+ *
+ * An object is a Parquet file, and a cell of its summary has precomputed aggregates of one series
+ * in one span of time. summed-groups.ts takes the aggregates of every candidate column, and then
+ * picks one for each cell.
  */
 import { assertDefined } from '../../../base/assert.ts';
 import type { Computed, KernelColumn, RowValue } from '../../../operators/api.ts';
@@ -19,7 +23,10 @@ export interface SeriesChoice {
   chosen(tile: SeriesSource, series: number): number;
 }
 
-/** Returns undefined if the rows have to be read. */
+/**
+ * Returns undefined unless the expression is a CASE whose conditions test only the series, and
+ * whose results are NULL or measures of its own type.
+ */
 export function seriesChoice({ value, type }: Computed): SeriesChoice | undefined {
   if (value.kind !== 'case') return undefined;
   const tests: SeriesTest[] = [];
@@ -51,7 +58,10 @@ function columnOf(value: RowValue): KernelColumn | undefined {
   return value.kind === 'column' ? value.column : undefined;
 }
 
-/** Takes the state of each cell from the column that the cell's series selects. */
+/**
+ * Combines the aggregate states of the candidate columns into one. Cell n gets its state from
+ * `states[choices[n]]`, or zeros, the state of no values, if that candidate is NULL.
+ */
 export function chosenStates(
   states: readonly (SharedState | undefined)[],
   choices: Int32Array,

@@ -1,11 +1,16 @@
 /**
- * Finds the slices of each group of series. Filters and keys that depend on the series alone are
- * decided here, once for each series, before any row is read.
+ * Groups the series of a scan by those GROUP BY keys that are dimensions or the measure name, and
+ * lists where the rows of each group are stored. Keys and filters on such columns are evaluated
+ * here, once for each series, before any row is read. kernel-run.ts and ordered/partitions.ts then
+ * read one group after the other.
  *
- *   group ─► segment ─► segment ─► …      a segment: the slices of one series in one tile
+ * Rows are stored in tiles, the parts of a table in memory, as slices of up to 1,024 rows of one
+ * series. A segment is all slices of one series in one tile, and each group has a linked list:
  *
- * The segments of a group have the order of tiles and series. There may be a million of them, so
- * they are kept in one array of integers instead of objects.
+ *     group ─► segment ─► segment ─► …
+ *
+ * The list is in order of tiles, and then of series. There may be a million segments, so they are
+ * kept in one array of integers instead of objects.
  */
 
 import { assertDefined } from '../../../base/assert.ts';
@@ -20,6 +25,7 @@ import { newInts } from '../small-arrays.ts';
 /** Marks the end of a group's segment list. */
 export const NO_SEGMENT = -1;
 
+/** The offsets of a segment's fields in #ofSegment. FROM and UNTIL are its range of slices. */
 const TILE = 0;
 const SERIES = 1;
 const FROM = 2;
@@ -33,6 +39,7 @@ export class SeriesGroups {
   readonly #columns: readonly KernelColumn[];
   #segments = 0;
   readonly #ofSegment: Int32Array;
+  /** The first and the last segment of each group. */
   readonly #first: Int32Array;
   readonly #last: Int32Array;
 
@@ -80,8 +87,8 @@ export class SeriesGroups {
   }
 
   /**
-   * Returns the code of a key's string in the dictionary of keyTile(), or -1 for NULL. `key` counts
-   * only string keys.
+   * Returns the code of a key's string in the dictionary of keyTile(), or -1 for NULL. `key` is an
+   * index among the keys that are dimensions or the measure name.
    */
   keyCode(group: number, key: number): number {
     const segment = this.#first[group]!;
@@ -95,6 +102,7 @@ export class SeriesGroups {
       return;
     }
     const table = new GroupTable(this.#columns.length);
+    // Each tile has its own codes for strings, so keys are compared by numbers common to all tiles.
     let numbers: TextNumbers | undefined;
     const keys = new Int32Array(this.#columns.length);
     const groupOf = (tile: OpenTile, series: number): number => {

@@ -1,4 +1,9 @@
-/** Assigns slots like a GroupTable, for a caller that requests each key only once. */
+/**
+ * Stores the keys of GROUP BY groups, and gives each key the next slot, which is the group's index
+ * in the arrays of the aggregates' states. It has the interface of a GroupTable but no hash table,
+ * so requesting a key twice would create two groups. kernel-run.ts and vector-run.ts use it where
+ * value-groups.ts already remembers the slot of every key that can occur again.
+ */
 import { grownInts } from '../../../base/collections/group-table.ts';
 
 export class SlotList {

@@ -1,6 +1,11 @@
 /**
- * Turns an object's summary into partial groups, one per cell, which are merged like those from
- * other processes. A cell pre-aggregates the rows of one series in one time span.
+ * Answers a GROUP BY from the summary of an object (a Parquet file), without reading its rows. The
+ * summary consists of cells, each with precomputed aggregates of one series in one span of time.
+ * The planner asks isSummable() whether a kernel, the filter, keys and aggregates of a query, can
+ * be answered in this way.
+ *
+ * scan/execute/aggregate/group-blocks.ts then calls summedGroups(), which turns each cell into one
+ * partial group (partial-groups.ts). These are merged like the groups from other processes:
  *
  *     host a, 02:00: 360 rows, sum(cpu) 41.5  ──►  group (a, bin of 02:00): count 360, sum 41.5
  *     host a, 03:00: 360 rows, sum(cpu) 39.0  ──►  group (a, bin of 03:00): count 360, sum 39.0
@@ -60,6 +65,7 @@ export function isSummable(kernel: ScanKernel): boolean {
   return keys.every(isKeyOfCells) && aggregates.every(isInSummary);
 }
 
+/** Whether the key can have the same value for all rows of a cell. */
 function isKeyOfCells(key: KernelKey): boolean {
   return key.kind === 'series' || (key.kind === 'bin' && key.nanos % SPAN_NANOS_MIN === 0n);
 }
@@ -116,8 +122,9 @@ export function detailOf({ keys, aggregates, seriesFilters }: ScanKernel): Summa
 }
 
 /**
- * Returns undefined if the summary lacks something that the kernel needs, or has longer spans than
- * its bins.
+ * Returns one partial group for each cell whose series passes the filters. Returns undefined if the
+ * summary lacks a statistic that the kernel needs, or if the kernel's bins do not consist of whole
+ * spans. The caller must then read the rows.
  */
 export function summedGroups(kernel: ScanKernel, object: SummedObject): PartialGroups | undefined {
   if (!dividesBins(object.summary.spanNanos, kernel)) return undefined;
@@ -139,7 +146,10 @@ export function summedGroups(kernel: ScanKernel, object: SummedObject): PartialG
   return { groups: cells.count, keys, states: [...states.values()], edges, values };
 }
 
-/** The cells whose series pass the filters of a kernel. */
+/**
+ * The cells whose series pass the filters of a kernel. Each method returns one element for each
+ * such cell, in the form that PartialGroups has.
+ */
 class SummedCells {
   readonly count: number;
   readonly #object: SummedObject;
@@ -171,6 +181,7 @@ class SummedCells {
     return timesColumn(times);
   }
 
+  /** Returns the time of the first or last row of each cell. */
   times(edge: Edge): EdgeState {
     const [timeLow, timeHigh] = halvesOf(this.#edgeTimes(edge));
     return { timeLow, timeHigh, place: new Int32Array(this.count).fill(this.#object.place) };
@@ -192,6 +203,7 @@ class SummedCells {
     }
     const { rows } = this.#object.summary;
     const { counts } = statistics;
+    // If a cell has a NULL, its first or last value need not be that of its first or last row.
     for (let at = 0; at < this.count; at++) {
       if (counts[this.#cell(at)] !== rows[this.#cell(at)]) return undefined;
     }
@@ -199,6 +211,10 @@ class SummedCells {
     return { kind: 'cells', cells32: new Int32Array(buffer), isNull: undefined };
   }
 
+  /**
+   * Returns the state that the aggregate's accumulator (states/) would have after the rows of each
+   * cell, or undefined if the summary lacks it.
+   */
   state(aggregate: KernelAggregate): SharedState | undefined {
     if (aggregate.kind === 'count-rows')
       return { counts: this.#doubles(this.#object.summary.rows) };
@@ -284,13 +300,14 @@ class SummedCells {
     return { counts };
   }
 
-  /** Returns the strings that a column has, each in one of the cells that have it. */
+  /** Returns the state of a distinct count: the one string of each cell, unless it is NULL. */
   #distinct(column: KernelColumn): DistinctTextState {
     const { codes, texts } = this.#texts(column);
     const slots = Int32Array.from(codes.keys()).filter((cell) => codes[cell]! >= 0);
     return { slots, numbers: slots.map((cell) => codes[cell]!), texts };
   }
 
+  /** Returns the value that a dimension or the measure name has in each cell. */
   #texts(column: KernelColumn): Extract<PartialColumn, { readonly kind: 'texts' }> {
     const { summary } = this.#object;
     const found = textsOf(summary, column);
@@ -319,7 +336,7 @@ class SummedCells {
     return doubles;
   }
 
-  /** Returns the values of the cells, in memory that belongs to the summary if all pass. */
+  /** Picks the elements of the passing cells. If all pass, it returns the summary's own array. */
   #picked<A extends Int32Array | Float64Array | BigInt64Array>(values: A): A {
     const cells = this.#cells;
     if (cells === undefined) return values;
@@ -406,7 +423,7 @@ function seenIn(counts: Float64Array): Int32Array {
   return seen;
 }
 
-/** Returns sums of integers in the three pieces in which IntegerSums keeps them. */
+/** Splits sums into the three parts of IntegerSums: top · 2^64 + middle · 2^32 + low. */
 function limbsOf(sums: ArrayLike<number | bigint>, count: number) {
   const limb = () => new Float64Array(count);
   const [low, middle, top] = [limb(), limb(), limb()];

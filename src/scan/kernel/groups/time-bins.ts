@@ -1,11 +1,13 @@
 /**
- * Cuts the rows of a slice, which are in order of time, into runs of one bin each.
+ * Implements `GROUP BY bin(time, …)` for kernel-run.ts. The input is a slice: up to 1,024 rows of
+ * one series, in order of time. The rows of each bin are therefore adjacent, and it is enough to
+ * find where each such run ends. Most runs are in the bin after that of the previous run, whose
+ * start is found by one addition. Only other bins need a division.
  *
- * Nanoseconds since 1970 do not fit a double. So times are counted from the start of a bin near by,
- * the base, which is exact up to 2^52. The bin of a row that is further away becomes the new base.
- * Bins are numbered from 1970 on. As they last a millisecond or more, their numbers are exact.
- *
- * Most runs are in the bin after that of the previous run, which is found by integers alone.
+ * Times are nanoseconds since 1970, which a double cannot hold exactly, and BigInts are slow. They
+ * are therefore handled as their low and high 32 bits. For the division, a time is converted to its
+ * distance from the base, the start of some nearby bin. If that distance exceeds 2^52, the row's
+ * own bin becomes the new base, so that the arithmetic stays exact.
  */
 
 import { assert } from '../../../base/assert.ts';
@@ -15,6 +17,7 @@ import { IN_PLACE, type SliceRows } from '../rows/open-tile.ts';
 
 const LIMB = 2 ** 32;
 const EXACT_MAX = 2 ** 52;
+/** After a run with fewer rows than this, the end of the next is found by a linear search. */
 const WALKED_ROWS_MAX = 32;
 
 /** Receives the rows at the positions [from, until). */
@@ -37,7 +40,10 @@ export class TimeBins {
   /** The length of the previous run, which usually predicts the next. */
   #guess = 1;
 
-  /** `group` holds the index of a series group; the start of each bin is written after it. */
+  /**
+   * `nanos` is the width of a bin. `group` is the caller's grouping key, into whose elements 1 and
+   * 2 the low and high halves of each bin's start are written.
+   */
   constructor(nanos: bigint, group: Int32Array) {
     assert(nanos >= BIN_NANOS_MIN && nanos <= BIN_NANOS_MAX, 'bins are of a size that is exact');
     this.#nanos = nanos;
@@ -81,6 +87,8 @@ export class TimeBins {
     const sinceHigh = Math.floor(since / LIMB);
     const low = this.#baseLow + (since - sinceHigh * LIMB);
     this.#endLow = low | 0;
+    // The start of the row's bin is stored as the current end, so that #nextBin() moves to that
+    // bin.
     this.#endHigh = this.#baseHigh + sinceHigh + (low >= LIMB ? 1 : 0);
     this.#nextBin();
   }
@@ -99,6 +107,7 @@ export class TimeBins {
     return (hi - this.#baseHigh) * LIMB + ((lo >>> 0) - this.#baseLow);
   }
 
+  /** Makes the start of the row's bin the base. */
   #rebase(row: number): void {
     const time = this.#times.nanosAt(this.#order[row]!);
     const rest = time % this.#nanos;
@@ -108,7 +117,11 @@ export class TimeBins {
     this.#hasBase = true;
   }
 
-  /** Like #end(). Irregular times defeat the guess, and a search mispredicts most of its steps. */
+  /**
+   * Does the work of #end() by a linear search, for short runs of times that are stored plainly.
+   * Such times are often irregular, so the guess fails and a binary search mispredicts its
+   * branches. The first loop compares only the high halves.
+   */
   #walk(row: number, until: number): number {
     const { ints, at } = this.#times;
     const order = this.#order;
@@ -119,7 +132,10 @@ export class TimeBins {
     return end;
   }
 
-  /** Returns the first row after the current bin, which contains `row`. */
+  /**
+   * Returns the position of the first row after the current bin, which contains `row`. It first
+   * tries the length of the previous run, and then an exponential and a binary search.
+   */
   #end(row: number, until: number): number {
     if (this.#times.isPlain && this.#guess < WALKED_ROWS_MAX) return this.#walk(row, until);
     const guess = Math.min(row + this.#guess, until);

@@ -1,15 +1,23 @@
 /**
- * Groups the rows of a vector by the keys that vary within it. Rows are sorted by series and time,
- * so most keys come in runs, and only the first row of each run is looked up. The numbers of
- * several keys are combined pair by pair into one, which has a slot.
+ * Finds the GROUP BY group of each row of a vector (up to 1,024 rows), for keys that can differ
+ * between its rows. kernel-run.ts uses it for measures and expressions, and vector-run.ts for all
+ * keys. A group is identified by its slot, an index into the arrays of the aggregates' states.
+ *
+ * Each key turns its values into small numbers (value-keys.ts). The numbers of several keys are
+ * combined pair by pair into one, which is then mapped to a slot. Rows are sorted by series and
+ * time, so equal keys mostly come in runs, and only the first row of each run is looked up:
  *
  *     state      idle idle idle  error  idle
  *     code        200  200  200    200   404
  *     runs       ├─────────────┤├─────┤├────┤
  *     numbers        (1, 1)     (2, 1) (1, 2)  ─►  0, 1, 2
  *
- * If the runs are too short, every row is looked up and gets its own slot. For aggregates that take
- * only runs, the rows are then sorted into longer ones.
+ * For each vector, the caller calls bind(), group() and arrange(). The result has one of three
+ * forms:
+ *
+ *     the runs are long                            the runs, each with its slot
+ *     they are short, and aggregates take rows     the slot of each row, in `rowSlots`
+ *     they are short, and an aggregate needs runs  longer runs, made by sorting the rows by group
  */
 import { type GroupTable, grownInts } from '../../../base/collections/group-table.ts';
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
@@ -27,47 +35,60 @@ import { PairTable } from './pair-table.ts';
 import type { SlotList } from './slot-list.ts';
 import { type Positions, ValueKey } from './value-keys.ts';
 
-/** Rows are not reordered if runs of equal values are at least this long on average. */
+/** Runs are used as they are if they have at least this many rows on average. */
 const RUN_ROWS_MIN = 3;
-/** Nor do they get a slot each. Unless a key is hashed, that takes runs of this length. */
+/**
+ * Replaces RUN_ROWS_MIN if the aggregates take single rows and no key needs hashing, because
+ * looking up every row is then cheap.
+ */
 const UNHASHED_RUN_ROWS_MIN = 6;
-/** After a vector with short runs, this many times its rows are not searched for runs. */
+/** After a vector with short runs, the search for runs pauses for this many times its rows. */
 const SCATTERED_FACTOR = 12;
-/** With more values than this, few repeat within a vector, so reordering gains nothing. */
+/** With more distinct values than this, few repeat within a vector, so sorting gains nothing. */
 const REORDERED_VALUES_MAX = 4 * CHUNK_ROWS_MAX;
 
 export class ValueGroups {
-  /** Present if group() gives each of the bound rows a slot, by position, instead of adding runs. */
+  /**
+   * The slot of each row by its position in the selection, if group() adds no runs for this vector.
+   */
   rowSlots: Int32Array | undefined;
   readonly #keys: readonly ValueKey[];
-  /** Each combines the keys so far with the next one. */
+  /** Table n combines the number of the keys 0 to n with the number of key n + 1. */
   readonly #pairs: readonly PairTable[];
-  /** The combined numbers of the bound runs, or of the rows if they are being reordered. */
+  /** The combined number of each run of the vector, or of each row if the runs are too short. */
   readonly #numbers: Int32Array;
   readonly #slots: GroupTable | SlotList;
   readonly #combination: Int32Array;
-  /** One more than the slot that each number had last, or 0. */
+  /** For each combined number, the slot that it had most recently plus 1, or 0 if it had none. */
   #lastSlots = NO_INTS;
-  /** The slots from this one on have the current values of the other keys. */
+  /**
+   * The number of slots at the last beginCombination(). An entry of #lastSlots below it may belong
+   * to another series group or bin, and has to be looked up again.
+   */
   #firstSlot = 0;
-  /** The last slot of each bound run's number, as of bind(). */
+  /** The slot that #lastSlots had for each run at bind(). `rowSlots` uses the same memory. */
   readonly #slotsOfRuns = new Int32Array(CHUNK_ROWS_MAX);
+  /** The row numbers after sorting. */
   readonly #order = new Int32Array(CHUNK_ROWS_MAX);
   /** The original selection, if the rows are being reordered. */
   #unordered: Int32Array | undefined;
-  /** The rows that have been reordered, or else the runs that have been added in full. */
+  /** The progress of group(): the number of sorted rows, or else the index of the next run. */
   #count = 0;
-  /** How many rows have each number, and then where the next one of them is put. */
+  /** For the counting sort: how many rows have each number, and then where the next one is put. */
   #offsets = NO_INTS;
-  /** The numbers that occur. */
+  /** For the counting sort: the numbers that occur. */
   readonly #found = new Int32Array(CHUNK_ROWS_MAX);
   readonly #takeRows: boolean;
+  /** The average length of runs below which `rowSlots` is used, if the aggregates take rows. */
   readonly #slottedMin: number;
+  /** The number of rows for which the search for runs is still paused. */
   #scatteredRows = 0;
 
   /**
-   * The caller fills `combination`, which is a key of `slots`, except for its last integer. A list
-   * of slots suffices if it never returns to an earlier combination.
+   * `takeRows` says whether all aggregates accept a slot for each row. `combination` is the key
+   * under which a group is stored in `slots`. This class writes the combined number into its last
+   * integer, and the caller fills any others, with the series group and the bin. A SlotList
+   * suffices if the caller never returns to earlier values of its integers.
    */
   constructor(
     { keys, takeRows }: { readonly keys: readonly KernelKey[]; readonly takeRows: boolean },
@@ -86,7 +107,7 @@ export class ValueGroups {
     this.#combination = combination;
   }
 
-  /** Returns the results of the key with this index. */
+  /** Returns the result column of the key with this index, by taking combined numbers apart. */
   column(key: number): ResultColumn {
     const pairs = this.#pairs;
     const { cells } = this.#slots;
@@ -108,7 +129,7 @@ export class ValueGroups {
     for (let slot = 0; slot < this.#slots.count; slot++) this.#lastSlots[numbers[slot]!] = 0;
   }
 
-  /** Sets the rows that are grouped next. */
+  /** Starts a vector: finds its runs, chooses the form of the result, and numbers the keys. */
   bind(rows: VectorRows): void {
     const { from, until } = rows;
     for (const key of this.#keys) key.bind(rows);
@@ -138,10 +159,12 @@ export class ValueGroups {
     return runs;
   }
 
+  /** An upper bound on the combined numbers so far. */
   get #highest(): number {
     return (this.#pairs.at(-1) ?? this.#keys[0]!.values).count;
   }
 
+  /** Fills #numbers with the combined numbers of the keys at some positions. */
   #number(rows: VectorRows, some: Positions): void {
     const keys = this.#keys;
     keys[0]!.number(rows, some);
@@ -167,8 +190,8 @@ export class ValueGroups {
   }
 
   /**
-   * Adds a run for each value of the rows at these positions, or for each range of equal values.
-   * Consecutive calls must cover the bound rows in order.
+   * Assigns slots to the rows at these positions, by appending to `runs` or filling `rowSlots`.
+   * Consecutive calls must cover the rows of the vector in order.
    */
   group(from: number, until: number, runs: Runs): void {
     if (this.rowSlots !== undefined) this.#slotRows(this.rowSlots, from, until);
@@ -186,11 +209,13 @@ export class ValueGroups {
       slots[at] = slot;
       signs |= slot - first;
     }
+    // No difference was negative, so all remembered slots are valid.
     if (signs >= 0) return;
     for (let at = from; at < until; at++)
       if (slots[at]! < first) slots[at] = this.#slotOf(numbers[at]!);
   }
 
+  /** Adds the runs that bind() has found. One that crosses `until` continues in the next call. */
   #addRuns(from: number, until: number, runs: Runs): void {
     const numbers = this.#numbers;
     const { runStarts } = vectorLoops();
@@ -209,7 +234,10 @@ export class ValueGroups {
     this.#count = run;
   }
 
-  /** Reorders the rows to match the runs, once all of them are grouped. */
+  /**
+   * If group() has sorted the rows, replaces the selection with the sorted one to which the runs
+   * refer. It must be called after the last group() of a vector.
+   */
   arrange(rows: VectorRows): void {
     if (this.#unordered !== undefined) rows.select(this.#order, 0, this.#count);
   }

@@ -1,11 +1,18 @@
 /**
- * Numbers the values that a grouping key has in the rows of a vector. The number of a string is its
- * ordinal (texts/text-ordinals.ts), and other values pass through a cache of recent ones.
+ * Turns the values of one GROUP BY key into small integers, for the rows of a vector (up to 1,024
+ * rows). Equal values get equal numbers throughout a scan, and NULL gets 0. value-groups.ts finds
+ * groups by these numbers. Distinct counts of strings and semi-joins use them too.
  *
  *     state     idle  idle  error  idle
  *     numbers     1     1     2      1
  *
- * The loops over known values call nothing, so that their arrays are looked up once.
+ * The number of a string is its ordinal, which an array holds for each dictionary code
+ * (texts/text-ordinals.ts). A 64-bit value, or cell, is looked up in a small cache of recent
+ * values, and then in a hash table (key-values.ts).
+ *
+ * The loops over cached values make no calls, so that V8 loads their arrays only once. They stop at
+ * the first uncached value, and are resumed after it. They handle NULL without a branch: `has` is 1
+ * or 0, so `x & -has` is x or 0.
  */
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import type { ColumnType } from '../../../engine/api.ts';
@@ -25,14 +32,16 @@ function recentEntry(low: number, high: number): number {
   return (Math.imul(low ^ high ^ (high >>> 12), 0x9e3779b1) >>> 21) << 2;
 }
 
-/** Some positions of a selection: those that `positions` has from `from` up to `until`. */
+/**
+ * Some positions in a vector's list of selected rows: `positions[from]` to `positions[until - 1]`.
+ */
 export interface Positions extends RowRange {
   readonly positions: Int32Array;
 }
 
 export class ValueKey {
   readonly values: KeyValues;
-  /** The result of number(), with the indexes of its positions. */
+  /** The result of number(): element i is the number of the value at `positions[i]`. */
   readonly numbers = new Int32Array(CHUNK_ROWS_MAX);
   readonly #type: ColumnType;
   readonly #view: ColumnView;
@@ -48,7 +57,10 @@ export class ValueKey {
     this.#recent = type === 'varchar' || type === 'boolean' ? NO_INTS : new Int32Array(RECENT_INTS);
   }
 
-  /** Whether its values are numbered by their hashes, which takes several times as long. */
+  /**
+   * Whether the values are numbered by hashing, which is several times slower than for strings and
+   * booleans.
+   */
   get isHashed(): boolean {
     return this.#recent !== NO_INTS;
   }
@@ -57,7 +69,7 @@ export class ValueKey {
     this.#view.bind(rows);
   }
 
-  /** Splits the current runs of the bound rows wherever the value may change. */
+  /** Marks where the value may change from one row to the next, for VectorLoops.listRuns(). */
   splitRuns(rows: VectorRows): void {
     const view = this.#view;
     if (view.isAbsent) return;
@@ -100,8 +112,9 @@ export class ValueKey {
   }
 
   /**
-   * Numbers all rows, and returns whether that was right. The loop has no branch, which lets the
-   * processor wait for several cache misses at once.
+   * Numbers all rows on the assumption that their codes are in `cached`. Returns false if one is
+   * not, or if this shortcut does not apply. The loop has no branch, which lets the processor wait
+   * for several cache misses at once.
    */
   #allKnown({ order }: VectorRows, { positions, from, until }: Positions, cached: Int32Array) {
     const { ints, base, valid } = this.#view;
@@ -116,7 +129,9 @@ export class ValueKey {
     return signs >= 0;
   }
 
-  /** This and #knownCells() number cached values, and return the index of the first other one. */
+  /**
+   * Numbers strings from index `from` on. Returns the index of the first uncached one, or the end.
+   */
   #knownTexts({ order }: VectorRows, some: Positions, from: number, cached: Int32Array): number {
     const { ints, base, valid } = this.#view;
     const { numbers } = this;
@@ -147,6 +162,7 @@ export class ValueKey {
     }
   }
 
+  /** Like #knownTexts(), for 64-bit values and the cache of recent ones. */
   #knownCells({ positions, until }: Positions, from: number): number {
     const { ints, base, valid } = this.#view;
     const { numbers } = this;

@@ -1,6 +1,12 @@
 /**
- * Loops over a whole batch that need integers of 64 bits (batch-loops.wat). Even with the copies to
- * and from WebAssembly memory, they are several times as fast as JavaScript on the halves.
+ * Runs the loops of window functions and ASOF joins that need 64-bit integers, in WebAssembly
+ * (batch-loops.wat): searching times, copying values by row number, and summing bigints. The other
+ * files of this directory call them with whole columns of a batch (batch.ts).
+ *
+ * JavaScript holds each 64-bit value, or cell, as two elements of an Int32Array. Even with the
+ * copies to and from WebAssembly memory, these loops are several times as fast as JavaScript on
+ * such halves. Variables such as `timesAt` are offsets in 32-bit integers, and are multiplied by 4
+ * to give the byte addresses that the loops take.
  */
 import { instantiate, type WasmExports } from '../../../base/bytes/webassembly.ts';
 import { WASM } from './batch-loops.generated.ts';
@@ -13,7 +19,7 @@ interface Loops extends WasmExports {
   sumFrames(apart: number, from: number, until: number, to: number, end: number): number;
 }
 
-/** Ascending times in each partition. */
+/** The times of some rows, and the first row of each partition. Times ascend within a partition. */
 interface Partitioned {
   readonly times: Int32Array;
   readonly starts: Int32Array;
@@ -32,6 +38,7 @@ function newLoops(ints: number) {
   return { loops, memory: new Int32Array(loops.memory.buffer) };
 }
 
+/** Returns an instance with memory for this many integers. A large one is used only once. */
 function loopsFor(ints: number) {
   if (ints > KEPT_INTS) return newLoops(ints);
   kept ??= newLoops(KEPT_INTS);
@@ -39,8 +46,9 @@ function loopsFor(ints: number) {
 }
 
 /**
- * Finds, for each row of `probes`, the first row in the same partition of `batch` that is at least
- * `nanos` later. If there is none, that is the end of the partition.
+ * Finds, for each row of `probes`, the first row in the same partition of `batch` whose time is at
+ * least the probe's time plus `nanos`, which may be negative. If there is none, the result is the
+ * row number at which the partition ends. Writes the row numbers to `found`, and returns it.
  */
 export function findRowsFrom(
   probes: Partitioned,
@@ -53,6 +61,7 @@ export function findRowsFrom(
   const { loops, memory } = loopsFor(foundAt + found.length);
   memory.set(probes.times);
   memory.set(batch.times, timesAt);
+  // Adds `nanos` to the times of the probes. The last two arguments prevent an overflow.
   loops.shift(
     0,
     4 * timesAt,
@@ -67,8 +76,12 @@ export function findRowsFrom(
   return found;
 }
 
-/** Copies the cells of these rows, and 0 for row -1. Returns false if there is such a row. */
+/**
+ * Copies the 64-bit values of the given rows to `out`, and 0 for row -1 (NO_ROW). Returns false if
+ * any row is -1.
+ */
 export function gatherCells(cells: Int32Array, rows: Int32Array, out: Int32Array): boolean {
+  // The memory begins with a zero, which the loop reads as the value of row -1.
   const outAt = 2 + cells.length;
   const rowsAt = outAt + out.length;
   const { loops, memory } = loopsFor(rowsAt + rows.length);
@@ -79,12 +92,19 @@ export function gatherCells(cells: Int32Array, rows: Int32Array, out: Int32Array
   return all >= 0;
 }
 
-/** Adds up the integers in each range of rows. Returns false if a sum does not fit 64 bits. */
+/**
+ * Writes the sum of the bigints in each range of rows to `out`, counting NULL as 0. Returns false
+ * if a sum does not fit 64 bits.
+ *
+ * Each sum is the difference of two prefix sums. The low and the high halves of the values have
+ * separate prefix sums, so that these cannot overflow.
+ */
 export function sumRanges(
   { ints, valid }: { readonly ints: Int32Array; readonly valid: Uint8Array | undefined },
   { from, until }: { readonly from: Int32Array; readonly until: Int32Array },
   out: Int32Array,
 ): boolean {
+  // The distance between the two arrays of prefix sums, each of which begins with a zero.
   const apart = 2 + ints.length;
   const outAt = 2 * apart;
   const fromAt = outAt + out.length;

@@ -1,6 +1,14 @@
 /**
- * Some whole partitions, each in order of time. A column is computed when it is first requested.
- * Filters, expressions and aggregates read a batch as they read a row group of an object.
+ * Defines the batch, the unit of rows that window functions and ASOF joins take and return
+ * (scan/execute/by-series/batches.ts). A batch consists of whole partitions. A partition has all
+ * rows with the same PARTITION BY or join keys, in order of time:
+ *
+ *     partition   host a      host b
+ *     time        10 20 30    10 25       starts = [0, 3, 5]
+ *
+ * Columns are identified by their ids in the logical plan. Each is computed when it is first
+ * requested, so unused ones are never copied. A batch implements the interface of a Parquet row
+ * group (OpenRowGroup), so the ordinary filters, expressions and aggregates can read it.
  */
 import { assertDefined } from '../../../base/assert.ts';
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
@@ -18,15 +26,18 @@ import type { JointDictionary } from './joint-dictionary.ts';
 /** The id of the time by which a batch is ordered. */
 export const TIME_ID = -1;
 
-/** What the batches of one run share. */
+/**
+ * What all batches of one execution share: reusable memory, and the dictionary of their strings.
+ */
 export interface BatchSpace {
   readonly arena: Arena;
   readonly dictionary: JointDictionary;
 }
 
-/** Returns undefined if there is no column with the id. */
+/** Computes the column with this id, or returns undefined if there is none. */
 type ColumnSource = (id: number) => Cells | undefined;
 
+/** A batch keeps no minimum or maximum, so filters always have to read its rows. */
 const UNKNOWN: ZoneMap = { bounds: [Number.NaN, Number.NaN], nulls: 'some' };
 
 export class Batch implements OpenRowGroup {
@@ -54,11 +65,13 @@ export class Batch implements OpenRowGroup {
     return this.find(TIME_ID)!.ints;
   }
 
+  /** Returns the column with this id, or undefined if the batch has none. */
   find(id: number): Cells | undefined {
     if (!this.#cells.has(id)) this.#cells.set(id, this.#source(id));
     return this.#cells.get(id);
   }
 
+  /** Plans address every column of a batch as a measure, except for its time. */
   cellsOf(column: KernelColumn): Cells {
     const id = column.kind === 'measure' ? column.columnId : TIME_ID;
     return assertDefined(this.find(id), 'a column of a batch');
@@ -69,7 +82,10 @@ export class Batch implements OpenRowGroup {
     return new Batch(this.space, this.starts, (id) => this.find(id) ?? source(id));
   }
 
-  /** Returns the columns of these rows. */
+  /**
+   * Returns the columns for another batch, whose nth row is row `rows[n]` of this one. NO_ROW gives
+   * a row of NULLs.
+   */
   sourceAt(rows: Int32Array): ColumnSource {
     return (id) => {
       const cells = this.find(id);
@@ -77,7 +93,7 @@ export class Batch implements OpenRowGroup {
     };
   }
 
-  /** Keeps these rows, which must ascend. */
+  /** Returns a batch with only the given rows, whose numbers must ascend. */
   only(rows: Int32Array): Batch {
     if (rows.length === this.rows) return this;
     const starts = this.starts.slice();
@@ -88,7 +104,10 @@ export class Batch implements OpenRowGroup {
     return new Batch(this.space, starts, this.sourceAt(rows));
   }
 
-  /** The `slice` of each vector is the number of its first row. */
+  /**
+   * Yields the rows in vectors of up to 1,024, for filters and aggregates. The `slice` of a vector
+   * is the number of its first row in the batch. The yielded object is reused.
+   */
   *vectors(): Generator<VectorRows, void> {
     const rows = new VectorRows(this);
     for (let first = 0; first < this.rows; first += CHUNK_ROWS_MAX) {
@@ -108,6 +127,7 @@ export class Batch implements OpenRowGroup {
   }
 }
 
+/** Adapts a column to the form of row groups, which has bytes for booleans and bits for NULLs. */
 function chunkOf({ type, ints, doubles, valid }: Cells, space: BatchSpace): ColumnChunk {
   const { arena, dictionary } = space;
   const bytes = type === 'boolean' ? arena.bytes(ints.length) : NO_BYTES;
@@ -127,7 +147,7 @@ function chunkOf({ type, ints, doubles, valid }: Cells, space: BatchSpace): Colu
   };
 }
 
-/** Returns a bit for each valid row, and whether each vector has a NULL. */
+/** Converts validity bytes to a bitmap. `inVector` has a 1 for each vector that contains a NULL. */
 function bitsOf(valid: Uint8Array, arena: Arena) {
   const inVector = new Uint8Array(Math.ceil(valid.length / CHUNK_ROWS_MAX));
   const bits = arena.bytes((inVector.length * CHUNK_ROWS_MAX) / 8).fill(0xff);

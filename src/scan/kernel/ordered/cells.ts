@@ -1,26 +1,37 @@
-/** The columns of a batch of partitions, and the memory that all batches of a run reuse. */
+/**
+ * Defines how window functions and ASOF joins store a column in memory (Cells), and allocates such
+ * columns (Arena). These operators process a table in batches of rows (batch.ts), one after the
+ * other, and each batch reuses the memory of the previous one.
+ */
 import type { ColumnType } from '../../../engine/api.ts';
 import { NO_DOUBLES } from '../rows/vector.ts';
 import { gatherCells } from './batch-loops.ts';
 
-/** The row number that stands for no row. */
+/**
+ * The row number that stands for no row, such as the match of an unmatched row. It reads as NULL.
+ */
 export const NO_ROW = -1;
 
+/** The values of one column for all rows of a batch. */
 export interface Cells {
   readonly type: ColumnType;
-  /** The halves of each number, the code of each string, or 0 or 1 for each boolean. */
+  /**
+   * The values. A number takes two elements, its low and high 32 bits. A string is its code in the
+   * batch's dictionary, and a boolean is 0 or 1.
+   */
   readonly ints: Int32Array;
-  /** The same memory, for numbers. */
+  /** The same memory viewed as doubles. It is empty for strings and booleans. */
   readonly doubles: Float64Array;
-  /** 0 for each row that is NULL. It may be undefined if none is. */
+  /** Has 1 for each row with a value, and 0 for NULL. It may be undefined if no row is NULL. */
   valid: Uint8Array | undefined;
 }
 
+/** Whether a value takes 64 bits, and so two elements of `ints`. */
 export function isWide({ type }: Pick<Cells, 'type'>): boolean {
   return type === 'double' || type === 'bigint';
 }
 
-/** Compares two integers of 64 bits. Only the sign of the result counts. */
+/** Compares the 64-bit integer in row `at` of `a` with the one in row `other` of `b`. */
 export function compareCells(a: Int32Array, at: number, b: Int32Array, other: number): number {
   const high = a[2 * at + 1]!;
   const otherHigh = b[2 * other + 1]!;
@@ -30,11 +41,13 @@ export function compareCells(a: Int32Array, at: number, b: Int32Array, other: nu
   return low === otherLow ? 0 : low < otherLow ? -1 : 1;
 }
 
+/** Inverting this bit makes a signed comparison order the low halves as unsigned numbers. */
 const SIGN = 1 << 31;
 
 /**
- * Hands out arrays that are valid until reset(), and have arbitrary contents. Each batch asks for
- * nearly the same ones in the same order, so they stay in the processor's cache.
+ * Allocates arrays that are valid until reset(), and are not zeroed. The nth request after a reset
+ * gets the same buffer as before. Each batch requests nearly the same arrays in the same order, so
+ * their memory stays in the processor's cache.
  */
 export class Arena {
   readonly #buffers: ArrayBuffer[] = [];
@@ -58,13 +71,13 @@ export class Arena {
     return { type, ints, doubles, valid: undefined };
   }
 
-  /** Returns the marks of the cells, which are created with all rows valid. */
+  /** Returns `cells.valid`. If that is undefined, it is first created with all rows valid. */
   validOf(cells: Cells): Uint8Array {
     cells.valid ??= this.bytes(isWide(cells) ? cells.doubles.length : cells.ints.length).fill(1);
     return cells.valid;
   }
 
-  /** Returns the values of these rows, and NULL for NO_ROW. */
+  /** Returns a column whose nth value is that of row `rows[n]` in `source`, or NULL for NO_ROW. */
   gathered(source: Cells, rows: Int32Array): Cells {
     const cells = this.cells(source.type, rows.length);
     const hasAll = (isWide(source) ? gatherCells : gatherInts)(source.ints, rows, cells.ints);
@@ -84,7 +97,7 @@ export class Arena {
   }
 }
 
-/** Returns false if there is a NO_ROW. */
+/** Copies the 32-bit values of the given rows to `out`. Returns false if any row is NO_ROW. */
 function gatherInts(ints: Int32Array, rows: Int32Array, out: Int32Array): boolean {
   let signs = 0;
   for (let at = 0; at < rows.length; at++) {

@@ -1,6 +1,11 @@
 /**
- * Presents the dictionaries of several tiles as one, without copying a string. Each has a range of
- * the codes, so equal strings may have different ones.
+ * Presents the string dictionaries of several tiles as one, without copying a string. A tile (a
+ * part of a table in memory) stores each string as an integer code into its own dictionary. The
+ * batches of window functions and ASOF joins (batch.ts) mix rows of many tiles in one column, so
+ * they need codes that are valid across tiles.
+ *
+ * Each tile gets its own range of codes: with dictionaries of 3 and 5 strings, code 1 of the second
+ * tile becomes 4. Equal strings may therefore have different codes.
  */
 import type { Utf8Span } from '../../../base/bytes/utf8-span.ts';
 import type { ColumnDictionary, OpenTile } from '../rows/open-tile.ts';
@@ -8,6 +13,7 @@ import type { ColumnDictionary, OpenTile } from '../rows/open-tile.ts';
 export class JointDictionary implements ColumnDictionary {
   readonly size: number;
   readonly #tiles: readonly OpenTile[];
+  /** The first joint code of each tile. */
   readonly #firsts: readonly number[];
   readonly #byTile: ReadonlyMap<OpenTile, number>;
 
@@ -22,7 +28,7 @@ export class JointDictionary implements ColumnDictionary {
     this.size = size;
   }
 
-  /** Returns what is added to the codes of a tile. */
+  /** Returns the offset that turns a code of this tile into a joint code. */
   firstOf(tile: OpenTile): number {
     return this.#byTile.get(tile)!;
   }
@@ -37,6 +43,7 @@ export class JointDictionary implements ColumnDictionary {
     return this.#tiles[at]!.reader.dictionary.utf8(code - this.#firsts[at]!);
   }
 
+  /** Returns the index of the tile to which a joint code belongs, by binary search. */
   #find(code: number): number {
     let low = 0;
     for (let high = this.#firsts.length - 1; low < high; ) {

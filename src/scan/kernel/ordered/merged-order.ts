@@ -1,13 +1,21 @@
 /**
- * Merges the ascending runs of each partition, pair by pair. A partition has several runs if its
- * series alternate, or if rows have come late.
+ * Sorts the rows of each partition of a batch (batch.ts) by time, for partition-reader.ts. A
+ * partition has the rows with the same PARTITION BY or join keys.
+ *
+ * The reader concatenates pieces that are each sorted already, and usually they follow each other
+ * in time. They do not if the partition has several series with interleaved times, or rows that
+ * were written late. The partition then consists of several ascending runs, which a merge sort
+ * combines:
+ *
+ *     times   10 30 | 20 40   ─►   order 0 2 1 3
  */
 import type { Batch } from './batch.ts';
 import { type Cells, compareCells } from './cells.ts';
 
 /**
- * Returns the rows in order, or undefined if they already are. Only at the ascending rows `firsts`
- * can a run begin.
+ * Returns the row numbers in sorted order, or undefined if the rows are sorted already. `firsts`
+ * has the first row of each piece, ascending; only there can a run begin. `arrival` is the id of
+ * the column that orders rows with equal times, if the table has one.
  */
 export function mergedOrder(
   batch: Batch,
@@ -18,6 +26,7 @@ export function mergedOrder(
   let merger: RunMerger | undefined;
   for (let partition = 1, at = 0; partition < starts.length; partition++) {
     const [start, end] = [starts[partition - 1]!, starts[partition]!];
+    // The boundaries of the runs. Equal times also begin a run, as their arrivals may be reversed.
     const edges = [start];
     for (; at < firsts.length && firsts[at]! < end; at++) {
       const row = firsts[at]!;
@@ -45,7 +54,7 @@ class RunMerger {
     this.#arrivals = arrivals;
   }
 
-  /** Merges the runs between two of the edges. */
+  /** Merges all runs from `edges[first]` up to `edges[last]` into one. */
   merge(edges: readonly number[], first: number, last: number): void {
     if (last - first < 2) return;
     const middle = (first + last) >>> 1;
@@ -54,6 +63,7 @@ class RunMerger {
     this.#mergeTwo(edges[first]!, edges[middle]!, edges[last]!);
   }
 
+  /** Merges two adjacent runs in place, after copying the first one aside. The merge is stable. */
   #mergeTwo(from: number, middle: number, until: number): void {
     const [order, left, times] = [this.order, this.#spare, this.#times];
     for (let at = from; at < middle; at++) left[at] = order[at]!;
@@ -66,6 +76,7 @@ class RunMerger {
     while (a < middle) order[to++] = left[a++]!;
   }
 
+  /** Compares two rows by the time at which they were written. NULL comes first. */
   #byArrival(a: number, b: number): number {
     if (this.#arrivals === undefined) return 0;
     const { ints, valid } = this.#arrivals;

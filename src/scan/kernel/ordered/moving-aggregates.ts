@@ -1,4 +1,11 @@
-/** Aggregates the frames of all rows, in a time that does not depend on the size of the frames. */
+/**
+ * Computes aggregates as window functions, such as a moving average, for window-functions.ts. Each
+ * function takes a column (cells.ts) and the frame of each row, which is the range of rows to
+ * aggregate (frames.ts), and returns one result for each row.
+ *
+ * Both ends of the frames only move forward. Each function uses that to take constant amortized
+ * time for a row, however large the frames are.
+ */
 import {
   CentralMoments,
   MOMENT_CELLS,
@@ -9,7 +16,10 @@ import { sumRanges } from './batch-loops.ts';
 import { type Arena, type Cells, compareCells, NO_ROW } from './cells.ts';
 import type { Frames } from './frames.ts';
 
-/** Returns how many rows before each have a value, and then how many do in all. */
+/**
+ * Returns prefix counts: element n is the number of non-NULL rows before row n. A final element has
+ * the total.
+ */
 export function valuesBefore(valid: Uint8Array, arena: Arena): Int32Array {
   const before = arena.ints(valid.length + 1);
   before[0] = 0;
@@ -17,6 +27,7 @@ export function valuesBefore(valid: Uint8Array, arena: Arena): Int32Array {
   return before;
 }
 
+/** Returns the number of non-NULL values in each frame. */
 export function movingCounts({ valid }: Cells, { from, until }: Frames, arena: Arena): Int32Array {
   const counts = arena.ints(from.length);
   const before = valid && valuesBefore(valid, arena);
@@ -26,10 +37,16 @@ export function movingCounts({ valid }: Cells, { from, until }: Frames, arena: A
 }
 
 /**
+ * Returns the sum of the doubles in each frame, or 0 if it has none.
+ *
  * A value that leaves the frame is not subtracted, because a large one would leave its rounding
- * error behind, and an infinite one NaN. Instead, the frame has an older part, with the sums of all
- * its suffixes, and a newer one with a single sum. The newer part replaces the older when that
- * ends.
+ * error behind, and an infinite one would leave NaN. Instead, the frame is divided in two:
+ *
+ *     [start, middle)   the older part: `suffixes[n]` is the sum of the rows [n, middle)
+ *     [middle, end)     the newer part: `newer` is its sum, to which entering rows are added
+ *
+ * When `start` passes `middle`, the rest of the newer part becomes the older one, and its suffix
+ * sums are computed. That happens at most once to each row.
  */
 export function movingSums(
   { doubles, valid }: Cells,
@@ -54,7 +71,10 @@ export function movingSums(
   return sums;
 }
 
-/** Computes a moment of each frame from an older and a newer part, as movingSums() does. */
+/**
+ * Computes the variance, standard deviation, skewness or kurtosis of each frame. Like movingSums(),
+ * it combines a suffix of an older part of the frame with a newer part.
+ */
 export function movingMoments(
   kind: Moment,
   { doubles, valid }: Cells,
@@ -98,7 +118,7 @@ export function movingMoments(
   return results;
 }
 
-/** Throws RunFailure if a sum does not fit a bigint. */
+/** Returns the sum of the bigints in each frame. Throws RunFailure if one does not fit a bigint. */
 export function movingIntegerSums(cells: Cells, frames: Frames, arena: Arena): Cells {
   const sums = arena.cells('bigint', frames.from.length);
   if (!sumRanges(cells, frames, sums.ints))
@@ -107,8 +127,11 @@ export function movingIntegerSums(cells: Cells, frames: Frames, arena: Arena): C
 }
 
 /**
- * Returns the row with the largest value of each frame, or with the smallest if `sign` is -1. A
- * queue has the rows of the frame that no later one beats.
+ * Returns the row with the largest value of each frame, or with the smallest if `sign` is -1. The
+ * result is NO_ROW for a frame without values.
+ *
+ * It uses a monotonic queue, which holds those rows of the frame that have no better row after
+ * them. The head of the queue is therefore the best row of the frame.
  */
 export function extremeRows(cells: Cells, frames: Frames, sign: 1 | -1, arena: Arena): Int32Array {
   const { valid } = cells;
@@ -126,12 +149,16 @@ export function extremeRows(cells: Cells, frames: Frames, sign: 1 | -1, arena: A
   return found;
 }
 
-/** The same for doubles in frames that start with their partitions, and so never lose a row. */
+/**
+ * A faster extremeRows() for doubles in frames that start at UNBOUNDED PRECEDING. No row ever
+ * leaves such a frame, so it is enough to remember the best row so far.
+ */
 export function runningExtremeRows(cells: Cells, frames: Frames, sign: 1 | -1, arena: Arena) {
   const { valid, doubles } = cells;
   const { from, until } = frames;
   const found = arena.ints(from.length);
   for (let row = 0, best = NO_ROW, bound = 0, next = 0; row < found.length; row++) {
+    // A new partition begins. `bound` is the best value times `sign`, and no value is <= NaN.
     if (from[row] === row) {
       best = NO_ROW;
       bound = Number.NaN;
@@ -140,7 +167,7 @@ export function runningExtremeRows(cells: Cells, frames: Frames, sign: 1 | -1, a
     for (const end = until[row]!; next < end; next++) {
       const value = sign * doubles[next]!;
       if (value <= bound || (valid !== undefined && valid[next] === 0)) continue;
-      // Nothing is above NaN.
+      // NaN sorts above all numbers: it stays the maximum, and never replaces a minimum.
       if (best !== NO_ROW && Number.isNaN(sign > 0 ? bound : value)) continue;
       best = next;
       bound = value;
@@ -150,7 +177,7 @@ export function runningExtremeRows(cells: Cells, frames: Frames, sign: 1 | -1, a
   return found;
 }
 
-/** NaN is above all numbers. */
+/** Compares the values of two rows, and returns -1, 0 or 1. NaN is above all numbers. */
 function compareValues({ type, doubles, ints }: Cells, a: number, b: number): number {
   if (type !== 'double') return compareCells(ints, a, ints, b);
   const x = doubles[a]!;

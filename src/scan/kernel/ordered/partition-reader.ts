@@ -1,4 +1,12 @@
-/** Copies the rows of some partitions out of their tiles, into a batch. */
+/**
+ * Reads the input of window functions and ASOF joins, for scan/execute/by-series/batches.ts. It
+ * copies the rows of some partitions into a batch (batch.ts), in which each partition is contiguous
+ * and in order of time. A partition has all series with the same PARTITION BY or join keys.
+ *
+ * The rows are stored in tiles, which are parts of the table in memory, as slices of up to 1,024
+ * rows of one series. read() filters each slice and notes which rows pass. A column is copied only
+ * when the batch is asked for it, and merged-order.ts sorts the rows if the slices overlap in time.
+ */
 import { assert } from '../../../base/assert.ts';
 import {
   columnTypeOf,
@@ -15,14 +23,18 @@ import { type Cells, isWide } from './cells.ts';
 import { mergedOrder } from './merged-order.ts';
 import type { Partitions } from './partitions.ts';
 
-/** The rows of one slice that pass the filter, as in VectorRows. They go to the rows from `to` on. */
+/**
+ * The rows of one slice that pass the filter: those that `order` lists at [from, until). They are
+ * copied to the rows of the batch from `to` on.
+ */
 interface Piece extends Pick<SliceRows, 'tile' | 'slice' | 'order' | 'from' | 'until'> {
   readonly to: number;
 }
 
-/** A loop copies fewer rows faster than a call of set(). */
+/** Below this many rows, a loop copies faster than a call of set(). */
 const SET_ROWS_MIN = 32;
 
+/** Returns the stored column that has this id in the logical plan, if the scan reads it. */
 export function columnOfScan(
   { ids, input }: Partition<Scan>,
   id: number,
@@ -47,7 +59,12 @@ export class PartitionReader {
     this.#filters = new RowFilters(operator.input.filter);
   }
 
-  /** With `near`, it may leave out rows that are not the nearest to any row of that batch. */
+  /**
+   * Returns a batch of the partitions with these numbers. NO_PARTITION gives an empty one.
+   *
+   * `near` is the left side of an ASOF join whose right side is being read. Rows that cannot be the
+   * match of any of its rows may then be left out.
+   */
   read(numbers: Int32Array, near?: Batch): Batch {
     const starts = new Int32Array(numbers.length + 1);
     const pieces: Piece[] = [];
@@ -56,8 +73,10 @@ export class PartitionReader {
       this.#rows ??= new SliceRows(tile);
       const rows = this.#rows.begin(tile, slice);
       if (!this.#filters.apply(rows)) return;
+      // narrowTo() searches consecutive rows, so it cannot be used after a filter has removed some.
       if (near && rows.order === IN_PLACE) narrowTo(near, at, rows);
       const { from, until } = rows;
+      // The filters reuse their list of rows for the next slice, so it has to be copied.
       const order = rows.order === IN_PLACE ? IN_PLACE : rows.order.slice(0, until);
       pieces.push({ tile, slice, order, from, until, to });
       to += until - from;
@@ -77,6 +96,7 @@ export class PartitionReader {
     return order ? new Batch(this.#space, starts, stored.sourceAt(order)) : stored;
   }
 
+  /** Copies one column of all pieces into a new column with `rows` rows. */
   #column(column: KernelColumn, pieces: readonly Piece[], rows: number): Cells {
     const { arena, dictionary } = this.#space;
     const cells = arena.cells(columnTypeOf(column), rows);
@@ -101,6 +121,7 @@ export class PartitionReader {
     this.#space.arena.validOf(cells).fill(0, to, end);
   }
 
+  /** Copies the values of a piece from #vector, which must have been located at its slice. */
   #copy(cells: Cells, piece: Piece): void {
     const vector = this.#vector;
     const { ints, bytes, base } = vector;
@@ -119,6 +140,7 @@ export class PartitionReader {
   }
 }
 
+/** Copies values of 64 bits, each of which is two integers. */
 function copyWide(
   { ints, base }: Vector,
   { order, from, until, to }: Piece,
@@ -134,7 +156,10 @@ function copyWide(
   }
 }
 
-/** Keeps the rows within the times of a partition, and the next one on either side. */
+/**
+ * Narrows a slice of an ASOF join's right side to the rows that can match a partition of the left
+ * batch: those between its first and last time, and the nearest one on either side.
+ */
 function narrowTo({ times, starts }: Batch, partition: number, rows: SliceRows): void {
   const own = rows.tile.reader.timesOf(rows.slice);
   const { from, until } = rows;

@@ -1,13 +1,23 @@
-/** Divides the series of a scan's tiles into partitions, without reading a row. */
+/**
+ * Finds the partitions for a window function or an ASOF join, without reading a row. The PARTITION
+ * BY or join keys are dimensions or the measure name, so a partition consists of whole series. For
+ * each partition, this lists the slices (up to 1,024 rows of one series) in the scan's tiles (the
+ * parts of the table in memory).
+ *
+ * scan/execute/by-series/open-partitions.ts creates one Partitions for each scan, and
+ * partition-reader.ts reads the rows. Partitions are identified by numbers from 0 on.
+ */
 import type { Filter, KernelColumn } from '../../../operators/api.ts';
 import { NO_SEGMENT, SeriesGroups } from '../groups/series-groups.ts';
 import type { OpenTile } from '../rows/open-tile.ts';
 
-/** The number of a partition that a scan does not have. */
+/** Stands for the partition of a join key that this scan does not have. It has no rows. */
 export const NO_PARTITION = -1;
 
 export class Partitions {
-  /** They are in order of time, so that the rows of most partitions need no merging. */
+  /**
+   * The tiles, sorted by their earliest time, so that the rows of most partitions need no sorting.
+   */
   readonly tiles: readonly OpenTile[];
   readonly count: number;
   readonly #keys: readonly KernelColumn[];
@@ -33,6 +43,7 @@ export class Partitions {
     }
   }
 
+  /** Counts the rows of a partition, before the filters on times and measures. */
   rowsOf(partition: number): number {
     let rows = 0;
     this.forEachSlice(partition, ({ reader }, slice) => {
@@ -41,7 +52,10 @@ export class Partitions {
     return rows;
   }
 
-  /** Returns the number of the partition that joins each of the other scan's. NULL joins nothing. */
+  /**
+   * Pairs the two sides of a join. Returns, for each partition of `other`, the number of the one
+   * here with the same keys, or NO_PARTITION. A NULL key matches nothing.
+   */
   matching(other: Partitions): Int32Array {
     const own = new Map<string | undefined, number>();
     for (let partition = 0; partition < this.count; partition++)
@@ -50,7 +64,10 @@ export class Partitions {
     return new Int32Array(other.count).map((_, at) => own.get(other.keyOf(at)) ?? NO_PARTITION);
   }
 
-  /** Returns undefined if a key is NULL. */
+  /**
+   * Encodes the keys of a partition as a string that can be compared across scans. Returns
+   * undefined if a key is NULL.
+   */
   keyOf(partition: number): string | undefined {
     let key = '';
     for (let at = 0; at < this.#keys.length; at++) {

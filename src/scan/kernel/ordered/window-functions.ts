@@ -1,4 +1,13 @@
-/** Computes window functions for all rows of a batch. */
+/**
+ * Computes SQL window functions without DuckDB, for scan/execute/by-series/batches.ts. The input is
+ * a batch (batch.ts): whole partitions, each already in order of time. The result is one further
+ * column (cells.ts).
+ *
+ *     row_number, rank, dense_rank   count the rows of each partition
+ *     shift (lag, lead)              find a row number for each row, and copy the value from there
+ *     first, last, min, max          the same, within the frame of each row (frames.ts)
+ *     count, sum, avg, variance …    aggregate the frame of each row (moving-aggregates.ts)
+ */
 import { columnTypeOf, type Operand, type WindowFunction } from '../../../operators/api.ts';
 import { viewOf } from '../rows/row-values.ts';
 import type { Batch } from './batch.ts';
@@ -16,7 +25,9 @@ import {
 
 type ColumnOf = (batch: Batch) => Cells;
 
+/** Compiles a call into a function that computes its result column for a batch. */
 export function windowColumn(call: WindowFunction): ColumnOf {
+  // Only the ranking functions have this field.
   if ('isFromEnd' in call) return (batch) => bigintsOf(ranksOf(batch, call), batch.space.arena);
   const valuesOf = operandColumn(call.column);
   if (call.kind !== 'shift')
@@ -35,6 +46,7 @@ export function windowColumn(call: WindowFunction): ColumnOf {
   };
 }
 
+/** Compiles an argument of a window function, which is a column or a numeric expression. */
 function operandColumn(operand: Operand): ColumnOf {
   if (operand.kind !== 'computed') return (batch) => batch.cellsOf(operand);
   const view = viewOf(operand);
@@ -53,6 +65,7 @@ function operandColumn(operand: Operand): ColumnOf {
   };
 }
 
+/** Computes a function that depends on the frame of each row. */
 function overFrames(
   call: Extract<WindowFunction, { frame: unknown }>,
   values: Cells,
@@ -82,6 +95,7 @@ function overFrames(
         arena,
       );
       const counts = movingCounts(values, frames, arena);
+      // The sum and the average of a frame without values are NULL.
       for (let row = counts.indexOf(0); row >= 0; row = counts.indexOf(0, row + 1))
         arena.validOf(sums)[row] = 0;
       if (kind === 'avg') divide(sums.doubles, counts);
@@ -97,13 +111,14 @@ function divide(sums: Float64Array, counts: Int32Array): void {
 }
 
 /**
- * Returns the nth row of each frame, counted from its end if `nth` is negative. With `valid`, only
- * rows with a value count.
+ * Returns the nth row of each frame, or NO_ROW if the frame is too short. 1 is the first row, and
+ * -1 the last. With `valid`, only non-NULL rows count (IGNORE NULLS).
  */
 function nthRows(frames: Frames, nth: number, valid: Uint8Array | undefined, arena: Arena) {
   const { from, until } = frames;
   const [found, counted] = [arena.ints(from.length), arena.ints(valid?.length ?? 0)];
   const before = valid && valuesBefore(valid, arena);
+  // Lists the non-NULL rows. `start`, `end` and `at` below are then indexes into this list.
   for (let row = 0; before && row < counted.length; row++) counted[before[row]!] = row;
   for (let row = 0; row < found.length; row++) {
     const start = before ? before[from[row]!]! : from[row]!;
@@ -115,11 +130,13 @@ function nthRows(frames: Frames, nth: number, valid: Uint8Array | undefined, are
   return found;
 }
 
+/** Finds the rows for lead (`rows` > 0) or lag (`rows` < 0) with IGNORE NULLS. */
 function shiftedValues(batch: Batch, rows: number, valid: Uint8Array): Int32Array {
   const [start, end] = rows > 0 ? [1n, undefined] : [undefined, -1n];
   return nthRows(framesOf(batch, { unit: 'rows', start, end }), rows, valid, batch.space.arena);
 }
 
+/** Returns `row + distance` for each row, or NO_ROW if that is outside its partition. */
 function shiftedRows({ rows, starts, space }: Batch, distance: number): Int32Array {
   const found = space.arena.ints(rows);
   for (let partition = 1; partition < starts.length; partition++) {
@@ -130,6 +147,7 @@ function shiftedRows({ rows, starts, space }: Batch, distance: number): Int32Arr
   return found;
 }
 
+/** Writes the default argument of lag or lead into the rows for which no row was found. */
 function putDefaults(cells: Cells, found: Int32Array, { ints, valid }: Cells): void {
   const width = isWide(cells) ? 2 : 1;
   for (let row = 0; row < found.length; row++) {
@@ -139,6 +157,10 @@ function putDefaults(cells: Cells, found: Int32Array, { ints, valid }: Cells): v
   }
 }
 
+/**
+ * Numbers the rows of each partition. Except in row_number, rows with equal times have the same
+ * rank. `isFromEnd` stands for ORDER BY time DESC.
+ */
 function ranksOf(
   batch: Batch,
   { kind, isFromEnd }: Extract<WindowFunction, { isFromEnd: boolean }>,
@@ -158,6 +180,7 @@ function ranksOf(
   return ranks;
 }
 
+/** Widens non-negative integers into a bigint column. */
 function bigintsOf(counts: Int32Array, arena: Arena): Cells {
   const cells = arena.cells('bigint', counts.length);
   const ints = cells.ints.fill(0);

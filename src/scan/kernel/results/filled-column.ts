@@ -1,8 +1,14 @@
 /**
- * An in-memory result column. Vectors are appended one after another and read in place: values are
- * not copied, and a string that adjacent rows share is stored once.
+ * An in-memory result column. It has the interface through which scans and aggregates write to
+ * DuckDB (ScanColumn), so that the same code can produce results that never reach SQL.
+ * query/execute/run/direct-stream.ts uses it for those, and groups/partial-groups.ts for the keys
+ * of groups that are sent elsewhere.
  *
- *   fill ─► keep(2048) ─► fill ─► keep(100) ─► view()
+ * The writer fills one vector of rows, numbered from 0, and commits it with keep(). The getters
+ * such as `doubles` then point to the memory after it, so they must be read again. view() reads the
+ * committed rows in place. A string that adjacent rows share is stored once.
+ *
+ *     fill ─► keep(2048) ─► fill ─► keep(100) ─► view()
  *
  * Off-heap allocation dominates the cost of a small result, so memory is allocated lazily.
  */
@@ -23,18 +29,21 @@ export class FilledColumn implements ScanColumn {
   readonly #vectorRows: number;
   /** The number of rows that are kept. Those that are being filled come after them. */
   #rows = 0;
-  /** Two ints for each row. Booleans use it as bytes, and strings as int indexes. */
+  /**
+   * Eight bytes for each row. Booleans use it as an array of bytes, and strings as an array of
+   * 32-bit indexes into #texts or #table.
+   */
   #cells: Int32Array = NOTHING;
   /** 1 for rows that are NULL; undefined where none is. */
   isNull: Uint8Array | undefined;
-  /** The first is the string of rows that have none. */
+  /** The strings of the column. Index 0 is a placeholder for rows that have none. */
   readonly #texts = [''];
   /** Replaces #texts if all strings come from this table. They are then decoded only when read. */
   #table: TextTable | undefined;
   #lastDictionary: ScanDictionary | undefined;
   #lastCode = -1;
 
-  /** `vectorRows`: how many rows are filled at once, at the most. */
+  /** `vectorRows` is the largest number of rows that are filled before a call of keep(). */
   constructor(type: ColumnType, vectorRows: number) {
     this.type = type;
     this.#vectorRows = vectorRows;
@@ -96,7 +105,7 @@ export class FilledColumn implements ScanColumn {
     this.#rows += rows;
   }
 
-  /** Rows `from` up to, not including, `until`: at first those that are kept. */
+  /** Returns the rows [from, until) for reading, by default all that have been committed. */
   view(from = 0, until = this.#rows): VectorView {
     const { isNull } = this;
     const cells = this.#ensureCapacity(until);
@@ -135,6 +144,7 @@ export class FilledColumn implements ScanColumn {
     return isNull;
   }
 
+  /** Returns the cells, with room for one vector after the committed rows. */
   #filling(): Int32Array {
     return this.#ensureCapacity(this.#rows + this.#vectorRows);
   }
@@ -146,7 +156,10 @@ export class FilledColumn implements ScanColumn {
     return this.#cells;
   }
 
-  /** Rows of a series follow each other, so the last string is often the next one. */
+  /**
+   * Returns the index that a row stores for this string. Rows of a series follow each other, so a
+   * string is compared with the previous one, by its code, before it is added.
+   */
   #numberOf(dictionary: ScanDictionary, code: number): number {
     if (this.#texts.length === 1 && dictionary instanceof TextTable) this.#table ??= dictionary;
     if (dictionary === this.#table) return code;

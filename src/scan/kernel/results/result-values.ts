@@ -1,4 +1,8 @@
-/** Computes further columns of a result from those that it has, such as `round(avg(cpu), 2)`. */
+/**
+ * Evaluates numeric expressions over the columns of a finished result, such as the `round(…, 2)` in
+ * `round(avg(cpu), 2)`. query/execute/run/direct-stream.ts calls it, so that such a query needs no
+ * SQL. The arithmetic is that of rows/calculations.ts, on 1,024 rows at a time.
+ */
 
 import { assert, assertDefined } from '../../../base/assert.ts';
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
@@ -44,7 +48,10 @@ export function computedColumn(
   return filled;
 }
 
-/** Rows of a column from `first` on, as doubles or as 64-bit integers. */
+/**
+ * Presents a result column as an operand. bind() copies its rows from `first` on, as doubles or as
+ * 64-bit integers.
+ */
 class ResultCells extends RowCells implements ComputedValues<RowRange> {
   first = 0;
   readonly #column: VectorView;

@@ -1,4 +1,11 @@
-/** Computes the columns of a kernel's result from the states of its slots. */
+/**
+ * Writes the results of a GROUP BY that has run without SQL into output columns. Each group has a
+ * slot, an index into the arrays that hold its keys and the states of its aggregates. The code that
+ * owns those arrays (states/, groups/) uses the functions here to describe each output column as a
+ * ResultColumn, which converts a range of slots into rows on request.
+ *
+ * A 64-bit value is written as two halves, its low and high 32 bits, into `cells32`.
+ */
 
 import type { ScanColumn, ScanDictionary } from '../../../engine/api.ts';
 import type { KernelColumn } from '../../../operators/api.ts';
@@ -23,6 +30,7 @@ function setInteger(cells32: Int32Array, row: number, low: number, high: number)
   cells32[row * 2 + 1] = high;
 }
 
+/** Writes counts as bigints. */
 export function countColumn(countOf: (slot: number) => number): ResultColumn {
   return {
     write({ cells32 }, from, until) {
@@ -37,6 +45,7 @@ export function countColumn(countOf: (slot: number) => number): ResultColumn {
 /** `has` is 0 in slots whose result is NULL. The arrays are fetched each time, as they may grow. */
 type SlotCells<Cells> = () => Cells & { readonly has?: Float64Array | Int32Array };
 
+/** Writes doubles. With `isMean`, each is a sum that is divided by its count in `has`. */
 export function doubleColumn(
   cells: SlotCells<{ readonly values: Float64Array; readonly isMean?: boolean }>,
 ): ResultColumn {
@@ -53,6 +62,7 @@ export function doubleColumn(
   };
 }
 
+/** Writes bigints or times that are stored as separate arrays of their low and high halves. */
 export function halvesColumn(
   cells: SlotCells<{ readonly low: Int32Array; readonly high: Int32Array }>,
 ): ResultColumn {
@@ -68,8 +78,7 @@ export function halvesColumn(
   };
 }
 
-/** Writes doubles, and NULL where the result is undefined. */
-/** `resultOf` returns undefined for NULL. */
+/** Writes doubles that are computed for each slot. `resultOf` returns undefined for NULL. */
 export function statisticColumn(resultOf: (slot: number) => number | undefined): ResultColumn {
   return {
     write(out, from, until) {
@@ -83,12 +92,15 @@ export function statisticColumn(resultOf: (slot: number) => number | undefined):
   };
 }
 
-/** Looks up a column in the first or last row of each group. */
+/**
+ * Writes the value that a column has in the first or last row of each group, as for max_by(x,
+ * time). `states` has only the location of that row, so the value is read from its source here.
+ */
 export function edgeColumn(states: EdgeRows, column: KernelColumn): ResultColumn {
   if (column.kind === 'time')
     return { write: (out, from, until) => writeTimes(states, out, from, until) };
   const cells = new Vector();
-  /** Returns the number of the slot's cell, or -1 for NULL. */
+  /** Points `cells` to the slot's vector, and returns the index of its value, or -1 for NULL. */
   const cellOf = (slot: number): number => {
     const source = states.sources[states.source[slot]!];
     if (source === undefined || !cells.locate(source, states.slice[slot]!, column)) return -1;
@@ -133,7 +145,10 @@ function edgeCells(cells: Vector, cellOf: (slot: number) => number): ResultColum
   };
 }
 
-/** Writes strings. Each slot has a code in its own dictionary, and is NULL if it has none. */
+/**
+ * Writes strings, each given as a code in the dictionary of its slot. A slot is NULL if it has no
+ * dictionary, or a negative code.
+ */
 export function textResults(
   dictionaryOf: (slot: number) => ScanDictionary | undefined,
   codeOf: (slot: number) => number,

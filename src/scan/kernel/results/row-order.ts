@@ -1,11 +1,14 @@
 /**
- * Sorts the rows of a result by several columns, as ORDER BY does.
+ * Implements ORDER BY, with or without LIMIT, for results that are in memory and do not pass
+ * through SQL. query/execute/run/direct-stream.ts and scan/execute/aggregate/ordinal-groups.ts call
+ * it.
+ *
+ * Each column is first replaced by the ranks of its values: numbers are sorted as a typed array,
+ * and each distinct string is sorted once, however many rows have it. The ranks of a row are then
+ * combined into a single numeric key, which sorts much faster than with a comparison function:
  *
  *     column 1: b a b      ranks 1 0 1  ┐  numbers  1·2+0, 0·2+1, 1·2+1  ─► sorted as numbers
  *     column 2: x y y      ranks 0 1 1  ┘           (plus each row's index, for a stable sort)
- *
- * Each column is ranked separately: numbers are sorted as a typed array, and each distinct string
- * is sorted once, however many rows have it. The rows are then sorted by a single numeric key.
  */
 import { assert } from '../../../base/assert.ts';
 import { compareInt64 } from '../../../base/numbers/int64.ts';
@@ -26,6 +29,7 @@ export function sortedRows(rows: number, order: readonly RowOrder[]): Int32Array
   if (isInOrder(rows, order)) return sorted;
   const ranked = order.map((by) => ranksOf(rows, by));
   const keySpace = ranked.reduce((product, { count }) => product * count, rows);
+  // The combined keys would not be exact as doubles, so the ranks are compared one by one.
   if (keySpace > Number.MAX_SAFE_INTEGER) {
     return sorted.sort((a, b) => {
       for (const { ranks } of ranked) {
@@ -48,7 +52,11 @@ export function sortedRows(rows: number, order: readonly RowOrder[]): Int32Array
 /** Selecting is faster than sorting if at most this share of the rows is needed. */
 const SELECTED_SHARE_MAX = 1 / 16;
 
-/** Returns the first `count` of sortedRows(). Most other rows are compared only once. */
+/**
+ * Returns the first `count` rows of sortedRows(), without sorting all rows if `count` is small. It
+ * collects candidates, and cuts them down to the best `count` whenever it has twice as many. The
+ * last of those is the `bound`, with which most further rows are compared once and rejected.
+ */
 export function firstRows(rows: number, order: readonly RowOrder[], count: number): Int32Array {
   if (order.length === 0 || count > rows * SELECTED_SHARE_MAX)
     return sortedRows(rows, order).subarray(0, Math.min(rows, count));
@@ -65,7 +73,7 @@ export function firstRows(rows: number, order: readonly RowOrder[], count: numbe
   return Int32Array.from(best.sort(compare).slice(0, count));
 }
 
-/** Skips the rows whose numbers alone put them after the row `bound`. */
+/** Skips the rows whose first sort key, if it is a number, puts them after the row `bound`. */
 function nextCandidate(from: number, bound: number, { column, descending }: RowOrder): number {
   const { rows, allValid } = column;
   const sign = descending ? -1 : 1;
@@ -139,8 +147,8 @@ export function compareValues(column: VectorView, a: number, b: number): number 
 const HIGH = /[\ud800-\uffff]/;
 
 /**
- * UTF-8 has the order of code points. UTF-16, in which strings are compared, has another one from
- * the surrogates on.
+ * Compares strings in the order of their UTF-8, as SQL does. JavaScript compares UTF-16 code units,
+ * which gives another order only for those from U+D800 on (HIGH).
  */
 function compareTexts(a: string, b: string): number {
   if (a === b) return 0;
@@ -153,6 +161,7 @@ function compareTexts(a: string, b: string): number {
  */
 function ranksOf(rows: number, { column, descending, nullsFirst }: RowOrder) {
   const ranks = new Int32Array(rows);
+  // NULL gets rank 0 or `last`, and the values get the ranks in between.
   const last = 2 + rankValues(column, ranks);
   for (let row = 0; row < rows; row++) {
     if (column.isNull(row)) ranks[row] = nullsFirst ? 0 : last;
@@ -161,7 +170,10 @@ function ranksOf(rows: number, { column, descending, nullsFirst }: RowOrder) {
   return { ranks, count: last + 1 };
 }
 
-/** Writes the rank of each value, and returns the highest. Ranks of NULLs have no meaning. */
+/**
+ * Writes the ascending rank of each value, and returns a number that no rank exceeds. The ranks of
+ * NULLs have no meaning.
+ */
 function rankValues(column: VectorView, ranks: Int32Array): number {
   switch (column.kind) {
     case 'varchar':
@@ -192,8 +204,9 @@ function rankTexts(column: Extract<VectorView, { kind: 'varchar' }>, ranks: Int3
 }
 
 /**
- * Typed arrays sort numbers several times faster than arrays, which call a function for each
- * comparison.
+ * Sorts the distinct numbers, and finds the rank of each row among them by binary search. NaN gets
+ * the rank after the largest number. Typed arrays sort several times faster than arrays, which call
+ * a function for each comparison.
  */
 function rankNumbers(values: Float64Array | BigInt64Array | Uint8Array, ranks: Int32Array): number {
   const sorted = values.slice(0, ranks.length).sort();

@@ -1,4 +1,8 @@
-/** Computes the start of each row's time bin, for rows in any order. */
+/**
+ * Computes `bin(time, …)`, the start of each row's time bin, as a column of 64-bit integers.
+ * groups/value-groups.ts uses it as a GROUP BY key when the rows of a vector (up to 1,024 rows) can
+ * be in any order. For rows in order of time, groups/time-bins.ts is used instead.
+ */
 import { type ComputedValues, ShownValues } from './column-view.ts';
 import type { VectorRows } from './open-tile.ts';
 import { TIME, Vector } from './vector.ts';

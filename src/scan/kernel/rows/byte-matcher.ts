@@ -1,6 +1,10 @@
 /**
- * Tests the UTF-8 bytes of a string against a condition, which is several times faster than
- * decoding the string. UTF-8 is self-synchronising, so a match of bytes is a match of characters.
+ * Evaluates string conditions (comparisons, IN and simple LIKE patterns) directly on UTF-8 bytes,
+ * which is several times faster than decoding each string. text-test.ts and page-sweep.ts try it
+ * first, and decode a string only if its bytes do not decide.
+ *
+ * In UTF-8, the encoding of one character never occurs inside that of another, so a match of bytes
+ * is a match of characters.
  */
 import { assertNever } from '../../../base/assert.ts';
 import { hash32Range } from '../../../base/bytes/hash.ts';
@@ -94,7 +98,10 @@ class Ordering implements ByteMatcher {
 /** Hashes are cut to this size, so that the runtime stores them as small integers. */
 const HASH_MASK = 2 ** 30 - 1;
 
-/** Rejects the strings whose length or hash is not that of any constant. */
+/**
+ * Implements IN as a prefilter: it rejects the strings whose length or hash is not that of any
+ * constant, and leaves the others to be decoded and compared.
+ */
 class Membership implements ByteMatcher {
   readonly isCheap = true;
   /** One bit for each length, modulo 32. */

@@ -1,5 +1,8 @@
 /**
- * Evaluates numeric expressions in vectorized form, one operation at a time over all rows:
+ * Evaluates numeric SQL expressions without DuckDB, for row-values.ts (on stored rows) and
+ * results/result-values.ts (on aggregated results). An expression becomes a tree of objects.
+ * Calling bind() on the root computes it for one vector of up to 1,024 rows, one operation at a
+ * time:
  *
  *     a + b · 2    b · 2 ─► 1,024 doubles;   a + … ─► 1,024 doubles
  */
@@ -19,9 +22,14 @@ import { numberLoops } from './number-loops.ts';
 
 type Kinds = { readonly kind: string };
 
-/** The expressions whose values come from the rows. */
+/** The leaves of an expression that read rows, which the caller has to provide. */
 type Source<C> = Extract<RowValue<C>, { readonly kind: 'column' | 'case' }>;
 
+/**
+ * Builds the tree that evaluates an expression in the given type. `sourceOf` creates the nodes for
+ * columns and for CASE. Each node exposes its results as column-view.ts describes, with a 64-bit
+ * integer as its low and high 32 bits.
+ */
 export function calculated<C extends Kinds, R extends RowRange>(
   value: RowValue<C>,
   type: ComputedType,
@@ -69,7 +77,7 @@ export class Constant extends RowCells implements ComputedValues<RowRange> {
   bind(): void {}
 }
 
-/** Has a value in the rows in which both operands have one. */
+/** The base of binary operations. The result is NULL in the rows in which either operand is. */
 abstract class OfOperands<Operator, R extends RowRange>
   extends RowCells
   implements ComputedValues<R>
@@ -111,6 +119,7 @@ abstract class OfOperands<Operator, R extends RowRange>
   protected abstract calculate(left: BoundValues, right: BoundValues, rows: RowRange): void;
 }
 
+/** Arithmetic on doubles. Long vectors are computed in WebAssembly, except for `%`. */
 class Calculation<R extends RowRange> extends OfOperands<Arithmetic, R> {
   protected calculate(left: BoundValues, right: BoundValues, rows: RowRange): void {
     const { operator } = this;
@@ -153,7 +162,7 @@ class Calculation<R extends RowRange> extends OfOperands<Arithmetic, R> {
 const HIGH = 2 ** 32;
 /** The high half of the least bigint, whose low half is 0. */
 const LEAST_HIGH = -(2 ** 31);
-/** Products and sums of smaller numbers that are below this as well are exact. */
+/** Doubles compute integers exactly while both operands and the result are below this. */
 const EXACT_MAX = 2 ** 53;
 const OPERATIONS = {
   '+': { name: 'addition', of: (a: bigint, b: bigint) => a + b },
@@ -163,7 +172,11 @@ const OPERATIONS = {
   '%': { name: 'remainder', of: (a: bigint, b: bigint) => a % b },
 };
 
-/** Computes with 64-bit integers: in WebAssembly, as doubles where these are exact, or as BigInts. */
+/**
+ * Arithmetic on 64-bit integers, which fails on overflow. Long vectors are computed in WebAssembly,
+ * except for `*` and `%`. Otherwise, or if WebAssembly reports an overflow, each row is computed
+ * with doubles where that is exact, and with BigInts where it is not.
+ */
 class IntegerCalculation<R extends RowRange> extends OfOperands<Arithmetic, R> {
   protected calculate(left: BoundValues, right: BoundValues, rows: RowRange): void {
     const { operator } = this;
@@ -213,6 +226,7 @@ function ofIntegers(operator: Arithmetic, x: number, y: number): number {
   return operator === '%' ? x % y : (x - (x % y)) / y;
 }
 
+/** A function of two doubles: atan2, pow, greatest or least. */
 class AppliedToPair<R extends RowRange> extends OfOperands<PairFunction, R> {
   protected calculate(left: BoundValues, right: BoundValues, { from, until }: RowRange): void {
     const { doubles: x, base: a } = left;
@@ -237,6 +251,7 @@ class AppliedToPair<R extends RowRange> extends OfOperands<PairFunction, R> {
   }
 }
 
+/** `greatest` or `least` of two 64-bit integers. */
 class IntegerExtreme<R extends RowRange> extends OfOperands<PairFunction, R> {
   protected calculate(left: BoundValues, right: BoundValues, { from, until }: RowRange): void {
     const [{ ints: x }, { ints: y }, { ints: result }] = [left, right, this];
@@ -255,7 +270,7 @@ function bigintAt({ ints }: BoundValues, at: number): bigint {
   return (BigInt(ints[at + 1]!) << 32n) | BigInt(ints[at]! >>> 0);
 }
 
-/** Has a value in the rows in which its operand has one. */
+/** The base of unary operations. The result is NULL in the rows in which the operand is. */
 abstract class OfOperand<R extends RowRange> extends RowCells implements ComputedValues<R> {
   protected readonly operand: ComputedValues<R>;
 
@@ -304,6 +319,7 @@ class AbsoluteInteger<R extends RowRange> extends OfOperand<R> {
   }
 }
 
+/** A function of one double, such as sqrt. */
 class Applied<R extends RowRange> extends OfOperand<R> {
   readonly #name: NumberFunction;
 
@@ -312,7 +328,7 @@ class Applied<R extends RowRange> extends OfOperand<R> {
     this.#name = name;
   }
 
-  /** Each common function has its own loop, because one that is called by a variable takes much longer. */
+  /** Each common function has its own loop, because a call through a variable is much slower. */
   protected calculate({ from, until }: R): void {
     const { doubles: result } = this;
     const { doubles: x, base } = this.operand;
@@ -369,7 +385,10 @@ class Rounded<R extends RowRange> extends OfOperand<R> {
   }
 }
 
-/** A number that has no such decimals, because it is too large, stays as it is. */
+/**
+ * Rounds half away from zero, to multiples of 1 / `factor`. A number that is too large to be scaled
+ * stays as it is.
+ */
 function rounded(value: number, factor: number): number {
   const scaled = value * factor;
   if (!Number.isFinite(scaled)) return value;

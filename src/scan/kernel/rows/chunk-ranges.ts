@@ -1,11 +1,13 @@
 /**
- * Zone maps: caches the minimum and maximum of a column in each chunk, and in each block of its
- * rows, so that filters can skip ranges in which all rows pass or none do.
+ * Maintains zone maps for Parquet objects that are cached in memory as tiles: the minimum and
+ * maximum of a numeric column in each chunk (up to 1,024 rows of one series), and in each block of
+ * 128 rows within it. comparison.ts uses them to avoid reading rows of which all pass or none do:
  *
  *     usage > 95     12 … 40: none     90 … 98: the rows are read     96 … 99: all
  *
  * A range is computed when a filter first needs it, and cached per thread. Only cached objects have
- * ranges, because their chunks never change.
+ * ranges, because their chunks never change. To save memory, the bounds are stored as 32-bit
+ * floats, rounded outwards.
  */
 
 import { LRUCache } from 'lru-cache';
@@ -47,7 +49,7 @@ class RangesOfTile implements KnownRanges {
     return column;
   }
 
-  /** Statements that still read the tile may use the ranges until they end. */
+  /** Stops counting the memory after an eviction. Running statements may still use the ranges. */
   forget(): void {
     this.#isKept = false;
     bytesKept -= this.#bytes;
@@ -70,7 +72,7 @@ class RangesOfColumn implements ColumnRanges {
    * the ranges of blocks.
    */
   #ends: Float32Array = new Float32Array(0);
-  /** The same for the blocks, and the offset of each chunk's blocks. */
+  /** The minimum and maximum of each block. `#offsets` has the index of each chunk's first one. */
   #blockEnds: Float32Array = new Float32Array(0);
   #offsets: Int32Array = new Int32Array(0);
   #blockEndCount = 0;
@@ -94,10 +96,14 @@ class RangesOfColumn implements ColumnRanges {
     return compared(this.#blockEnds, offset, operator, value) !== 'none';
   }
 
+  /**
+   * Returns the index of the column's chunk in the arrays, and computes its ranges if it is new.
+   */
   #numberOf(column: ChunkColumn): number {
     const address = column.reader.addressOf(column.slice);
     const chunkCount = this.#chunks.count;
     const addresses = this.#chunks.cells[0]!;
+    // Tries the previous chunk and the one after it, before the hash table.
     for (
       let chunk = Math.max(0, this.#last);
       chunk < chunkCount && chunk < this.#last + 2;
@@ -157,7 +163,10 @@ function grownSingles(old: Float32Array, length: number): Float32Array {
   return grown;
 }
 
-/** Compares the range stored at `offset` with the value. */
+/**
+ * Returns which values satisfy `x operator value`, if their minimum and maximum are `ends[offset]`
+ * and `ends[offset + 1]`. Bounds that are NaN give `some`.
+ */
 export function compared(
   ends: ArrayLike<number>,
   offset: number,
@@ -212,8 +221,8 @@ export function rangesOf(tile: number): KnownRanges {
 }
 
 /**
- * Scans all cells in [from, until), selected or not. Cells past the last row can only widen the
- * range.
+ * Returns the minimum and maximum of the chunk's rows [from, until), selected or not, or NaN if a
+ * value is NaN or an integer too large for a double. Unused rows can only widen the range.
  */
 function rangeIn(
   { reader, slice, slot, isInteger }: ChunkColumn,
@@ -236,7 +245,7 @@ function rangeIn(
   return isExact ? [smallest, largest] : [Number.NaN, Number.NaN];
 }
 
-/** Returns a number of single precision that is not greater, or NaN if it is too large for them. */
+/** Rounds down to a 32-bit float. Returns NaN if the value is above their range. */
 function below(value: number): number {
   const nearest = Math.fround(value);
   return nearest <= value ? nearest : nearest - Math.abs(nearest) * SINGLE_STEP - SINGLE_MIN;

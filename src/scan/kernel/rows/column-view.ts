@@ -1,6 +1,11 @@
 /**
- * Locates the values of one column for the selected rows of a vector. Values are indexed by
- * position in the selection: if rows were filtered out, numbers are gathered into a dense copy.
+ * Gives filters, grouping keys and aggregates access to the values of one column or expression.
+ * Rows are processed in vectors of up to 1,024, and a vector's selection lists the rows that have
+ * passed the filters so far (open-tile.ts). A position is an index into that list: if rows 2, 5 and
+ * 7 are selected, row 5 has position 1.
+ *
+ * After bind(), the caller reads the view's arrays directly. Numbers are indexed by position, so
+ * they are gathered into a dense copy if rows were filtered out:
  *
  *   bind(rows) ──►  isAbsent        no row of the vector has a value
  *                   valid[pos]      0 where the row is NULL; undefined if none is
@@ -9,11 +14,11 @@
  *
  * Strings and booleans are not copied. They are indexed by row number:
  *
- *                   ints[base + row]                            varchar: codes
+ *                   ints[base + row]                            varchar: codes in the dictionary
  *                   bytes[base + row]                           boolean
  *
  * Dimensions and the measure name are strings like others. A view of the time has values only if
- * they are requested, because counting rows does not need them.
+ * its ReadMode requests them, because counting rows does not need them.
  */
 
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
@@ -24,10 +29,10 @@ import { selectLoops } from './select-loops.ts';
 import { NO_BYTES, NO_DOUBLES, NO_INTS, Vector } from './vector.ts';
 
 const HIGH = 2 ** 32;
-/** Stands for `valid` where that is undefined. */
+/** Can replace a `valid` that is undefined, so that a loop needs no special case for it. */
 export const ALL_VALID = new Uint8Array(CHUNK_ROWS_MAX).fill(1);
 
-/** Values of the rows of a vector. The members are those of ColumnView. */
+/** The values of a vector after bind(). The header of this file explains the members. */
 export interface BoundValues {
   readonly isAbsent: boolean;
   readonly valid: Uint8Array | undefined;
@@ -38,12 +43,12 @@ export interface BoundValues {
 
 export type RowRange = Pick<VectorRows, 'from' | 'until'>;
 
-/** Computes a column from others. */
+/** A column or expression. bind() makes its values for the selected rows available. */
 export interface ComputedValues<R extends RowRange = VectorRows> extends BoundValues {
   bind(rows: R): void;
 }
 
-/** Cells of 8 bytes for the rows of a vector. */
+/** Holds its own memory for one value of 8 bytes (a cell) for each row of a vector. */
 export class RowCells {
   isAbsent = false;
   valid: Uint8Array | undefined;
@@ -52,7 +57,10 @@ export class RowCells {
   ints: Int32Array = new Int32Array(this.doubles.buffer);
 }
 
-/** Exposes cells stored elsewhere, or a dense copy of those of the selected rows. */
+/**
+ * The base of views that own no values. It points to values that are stored elsewhere, and copies
+ * them only to close the gaps between selected rows or to convert them.
+ */
 export class ShownValues implements BoundValues {
   isAbsent = true;
   valid: Uint8Array | undefined;
@@ -62,6 +70,7 @@ export class ShownValues implements BoundValues {
   /** The memory for copies, which is allocated for the first one. */
   #copies: RowCells | undefined;
 
+  /** Points this view to the arrays of other values, without copying them. */
   protected show({ isAbsent, valid, base, doubles, ints }: BoundValues): void {
     this.isAbsent = isAbsent;
     this.valid = valid;
@@ -101,7 +110,10 @@ export class ShownValues implements BoundValues {
   }
 }
 
-/** `integer` is the same as `stored`, except that the time then has values too. */
+/**
+ * How a view presents numbers. `stored` keeps their type, and gives the time no values. `integer`
+ * is the same, except that the time has values. `double` converts integers to doubles.
+ */
 export type ReadMode = 'stored' | 'double' | 'integer';
 
 export class ColumnView extends ShownValues implements ComputedValues {
@@ -151,6 +163,7 @@ export class ColumnView extends ShownValues implements ComputedValues {
     this.valid = stored.bits && this.#validIn(rows, stored.bits);
   }
 
+  /** Converts the column's bitmap of NULLs into a byte for each position. */
   #validIn(rows: VectorRows, bits: Uint8Array): Uint8Array {
     const { order, from, until } = rows;
     const { firstBit, nullBit } = this.stored;

@@ -1,4 +1,14 @@
-/** Compares two values in each row: columns, computed expressions or constants. */
+/**
+ * Implements filters that compare numbers or times, such as `usage > 95` or `a + 1 <= b`.
+ * row-conditions.ts creates them. They follow the two steps of a RowTest (row-test.ts), for one
+ * vector of up to 1,024 rows at a time:
+ *
+ *     passing()   compares a constant with the column's known minimum and maximum, if there are any
+ *     narrow()    compares the values, and keeps the selected rows that pass
+ *
+ * All six operators share one loop without unpredictable branches. It computes the outcome of a
+ * comparison as a number from 0 to 3, and looks that up in a bit mask (HOLDS).
+ */
 
 import type { KernelComparison } from '../../../operators/api.ts';
 import { compared } from './chunk-ranges.ts';
@@ -13,10 +23,11 @@ import {
 import type { RowTest } from './row-test.ts';
 import { selectLoops } from './select-loops.ts';
 
-/** Halves that are compared as if they had no sign have this bit inverted. */
+/** Inverting this bit makes a signed comparison order the low 32 bits as unsigned numbers. */
 const SIGN = 1 << 31;
-/** An outcome has one bit for `<=` and one for `>=`. Beside NaN, it has neither. */
+/** An outcome has bit 0 set if `left <= right`, and bit 1 if `left >= right`. NaN sets neither. */
 const [UNORDERED, LESS, GREATER, EQUAL] = [0, 1, 2, 3];
+/** For each operator, a mask with a bit for each outcome in which it is true. */
 export const HOLDS: Readonly<Record<KernelComparison, number>> = {
   '<': 1 << LESS,
   '<=': (1 << LESS) | (1 << EQUAL),
@@ -30,7 +41,10 @@ interface ComparisonOptions {
   readonly operator: KernelComparison;
   readonly isNegated: boolean;
   readonly isDouble: boolean;
-  /** A comparison of a column with a constant, which the range of a chunk may decide. */
+  /**
+   * Present if the right side is a constant, so that the left side's minimum and maximum may
+   * decide. Its operator already includes any negation.
+   */
   readonly range?: {
     readonly view: ColumnView;
     readonly operator: KernelComparison;
@@ -47,8 +61,12 @@ export class Comparison implements RowTest {
   readonly #range: ComparisonOptions['range'];
   /** The constant that `range` compares with. */
   readonly #value: number;
+  /** Whether #value is the exact constant. A large bigint is not, so ranges cannot decide it. */
   readonly #isExact: boolean;
-  /** The column's slot and cached ranges for the slice of the last passing() call. */
+  /**
+   * Cached by passing() while the tile and its layout of columns stay the same: the index of the
+   * column in that layout, or -1 if it is absent, and the column's ranges.
+   */
   #tile: OpenTile | undefined;
   #layout: unknown;
   #slot = -1;
@@ -69,6 +87,7 @@ export class Comparison implements RowTest {
   passing({ source: tile, slice }: VectorRows): Passing {
     const column = this.#range?.view.column;
     if (this.#range === undefined || column?.kind !== 'measure') return 'some';
+    // A source without a reader is a row group, which has its own zone maps.
     if (tile.reader === undefined) {
       const { bounds, nulls } = tile.zoneOf(column, slice);
       if (nulls === 'all') return 'none';

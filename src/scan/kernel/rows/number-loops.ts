@@ -1,4 +1,11 @@
-/** Computes with long vectors of numbers in WebAssembly (number-loops.wat), as select-loops.ts does. */
+/**
+ * Runs arithmetic on the numbers of a vector (up to 1,024 rows) in WebAssembly (number-loops.wat),
+ * which has 64-bit integers and needs no bounds check for each value. Expressions
+ * (calculations.ts), CASE (row-values.ts) and states/integer-sums.ts use it.
+ *
+ * Each method copies its input into WebAssembly memory, which only pays for long vectors. That
+ * memory is shared by the whole thread, so a result is valid only until the next call.
+ */
 import { instantiate, type WasmExports } from '../../../base/bytes/webassembly.ts';
 import type { Arithmetic } from '../../../operators/api.ts';
 import type { BoundValues, RowRange } from './column-view.ts';
@@ -12,7 +19,7 @@ type Loops = WasmExports &
   Record<Operator | 'scatter' | 'sumHalves', (...addresses: number[]) => void> &
   Record<`integer ${IntegerOperator}`, (...addresses: number[]) => number>;
 
-/** The address of the second vector. The first is at 0. */
+/** The byte address of the second operand, which number-loops.wat also has. The first is at 0. */
 const SECOND = 8448;
 
 class NumberLoops {
@@ -48,7 +55,7 @@ class NumberLoops {
     return fits ? own.subarray(0, 2 * (until - from)) : undefined;
   }
 
-  /** Sets the cells of the selected rows to the first cell of `value`. */
+  /** Writes one constant, the first 64 bits of `value`, into `cells` at each selected row. */
   scatter({ order, from, until }: VectorRows, value: Int32Array, cells: Int32Array): void {
     const own = this.#ints;
     own.set(cells);
@@ -59,7 +66,10 @@ class NumberLoops {
     cells.set(own.subarray(0, cells.length));
   }
 
-  /** Returns an array that begins with the sums of the low and of the high halves. */
+  /**
+   * Sums the low and the high 32 bits of some bigints separately. The two sums are the first
+   * elements of the result.
+   */
   sumHalves({ ints, base }: BoundValues, from: number, until: number): Float64Array {
     this.#ints.set(ints.subarray(2 * (base + from), 2 * (base + until)));
     this.#loops.sumHalves(0, 8 * (until - from));
@@ -69,7 +79,7 @@ class NumberLoops {
 
 let loops: NumberLoops | undefined;
 
-/** Returns undefined if the rows are too few. */
+/** Returns the thread's instance, or undefined if JavaScript is faster for so few rows. */
 export function numberLoops(rows: number): NumberLoops | undefined {
   if (rows < LOOP_ROWS_MIN) return undefined;
   loops ??= new NumberLoops();

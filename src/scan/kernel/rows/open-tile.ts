@@ -1,6 +1,11 @@
 /**
- * Describes the sources of a kernel's rows, and the vectors in which it reads them. A vector has up
- * to CHUNK_ROWS_MAX consecutive rows, and a selection of those that have passed the filters so far.
+ * Defines the input of all filters and aggregates that run without SQL: the sources of rows, and
+ * the vectors in which they are read. A source is either a tile, which is a part of a table in
+ * memory and stored by series, or a row group of a Parquet object. scan/execute/ and scan/read/
+ * open them. Both store a string as a code, an index into a dictionary of the source.
+ *
+ * A vector has up to CHUNK_ROWS_MAX (1,024) consecutive rows, and a selection, which lists those
+ * that have passed the filters so far. A vector of a tile is called a slice:
  *
  *     tile in memory    ├ host a ┤├ host b ┤├ host c ┤     a vector is a slice of one series
  *     row group         ├ a a b b b c c d ┤├ d e e f ┤     a vector ignores the ends of series
@@ -13,14 +18,15 @@ import type { ScanDictionary } from '../../../engine/api.ts';
 import type { TileReader } from '../../../memory/api.ts';
 import type { KernelColumn, KernelComparison } from '../../../operators/api.ts';
 
+/** The strings of a source by their codes. The optional members allow faster filters. */
 export interface SourceDictionary extends ScanDictionary {
   /** An upper bound on the codes. */
   readonly size?: number;
-  /** Returns the codes whose strings are stored together with that of a code. */
+  /** Returns the range of codes whose strings are stored together with that of this code. */
   pageOf?(code: number): { readonly from: number; readonly until: number };
   /** Present if the hashes of text-hashes.ts are stored. Writes the two halves of one. */
   copyHash?(code: number, into: Int32Array, to: number): void;
-  /** Searches those hashes for a string. Returns -1 if the dictionary lacks it. */
+  /** Finds the code of a string by the stored hashes. Returns -1 if the dictionary lacks it. */
   codeOf?(text: string): number;
   /** Identifies a dictionary of the column cache across statements. */
   readonly id?: number;
@@ -44,9 +50,12 @@ export interface OpenTile {
   /** The position among all sources of the scan, including those that other threads read. */
   readonly place: number;
   readonly reader: TileReader;
-  /** The strings of the tile, in the form in which columns take them. */
+  /**
+   * The strings of the tile, as result columns take them. Unlike `reader.dictionary`, this object
+   * outlives the statement.
+   */
   readonly dictionary: ScanDictionary;
-  /** Undefined if the memory of the tile may change. */
+  /** The cached minima and maxima of its columns. Undefined if the tile's rows may change. */
   readonly ranges: KnownRanges | undefined;
 }
 
@@ -65,16 +74,19 @@ export interface OpenRowGroup extends Pick<OpenTile, 'index' | 'place'> {
 
 /** What is known about the values of a vector without reading them. */
 export interface ZoneMap {
-  /** No number or code, rounded to a double, is outside these two. They are NaN if unknown. */
+  /** A lower and an upper bound of the numbers or codes, as doubles. They are NaN if unknown. */
   readonly bounds: ArrayLike<number>;
-  /** It is `some` if unknown. */
+  /** Which rows are NULL. It is `some` if that is unknown. */
   readonly nulls: 'all' | 'none' | 'some';
 }
 
 /** The values of one column in a row group. */
 export interface ColumnChunk {
   readonly dictionary: ColumnDictionary;
-  /** Finds the vector that begins at row `first`. It may return false if all its rows are NULL. */
+  /**
+   * Points `cells` to the values of the vector that begins at row `first`. It may return false
+   * instead if all of them are NULL.
+   */
   locate(first: number, cells: VectorCells): boolean;
 }
 
@@ -95,7 +107,7 @@ export type VectorSource = OpenTile | OpenRowGroup;
 /** Which rows pass a filter, as far as is known without reading them. */
 export type Passing = 'all' | 'none' | 'some';
 
-/** Where a column lies in the chunk of a slice. */
+/** Locates a column in the chunk that stores a slice. `slot` is its index in the chunk's layout. */
 export interface ChunkColumn {
   readonly reader: TileReader;
   readonly slice: number;
@@ -121,18 +133,19 @@ export interface ColumnRanges {
 export const IN_PLACE = Int32Array.from({ length: CHUNK_ROWS_MAX }, (_, row) => row);
 
 /**
- * A vector and its selection: the row numbers in `order` at the positions [from, until). The object
- * is reused, as there may be millions of vectors.
+ * A vector and its selection. The selected row numbers are `order[from]` to `order[until - 1]`, and
+ * an index into `order` is called a position. The object is reused, as there may be millions of
+ * vectors.
  */
 export class VectorRows {
   source: VectorSource;
   /** The number of a tile's slice, or the position of row 0 in a row group. */
   slice = 0;
-  /** The rows ascend, until they are grouped by their values. */
+  /** The row numbers ascend, unless groups/value-groups.ts has sorted them by group. */
   order: Int32Array = IN_PLACE;
   from = 0;
   until = 0;
-  /** All rows of the vector, whatever is selected. */
+  /** The range [firstRow, endRow) of all rows of the vector, whether selected or not. */
   firstRow = 0;
   endRow = 0;
 

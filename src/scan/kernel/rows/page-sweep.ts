@@ -1,6 +1,11 @@
 /**
- * Matches a pattern with neighbouring strings of a dictionary at once. A SIMD search for a required
- * substring rules most of them out, and the others are decoded together if they are ASCII.
+ * Matches a LIKE pattern or a regular expression against a whole page of a string dictionary, that
+ * is, a range of codes whose strings are stored next to each other. text-test.ts calls it once
+ * several strings of a page have been needed, because that is faster than testing each on demand.
+ *
+ * The strings are copied to WebAssembly memory in batches. A SIMD search (find-literal.wat) for a
+ * literal that every match must contain rules most of them out. The others are tested on their
+ * bytes if possible. Otherwise they are decoded, with one call for the whole batch if it is ASCII.
  */
 import { isAscii } from 'node:buffer';
 import { instantiate, type WasmExports } from '../../../base/bytes/webassembly.ts';
@@ -15,11 +20,13 @@ interface Search extends WasmExports {
   find(at: number, end: number, length: number): number;
 }
 
-/** The memory of the search has the literal, and from this address on a batch of strings. */
+/**
+ * WebAssembly memory has the literal at address 0, and the batch of strings after this many bytes.
+ */
 const LITERAL_BYTES_MAX = 16;
 const BATCH_BYTES_MAX = 32 * 1024;
 const BATCH_TEXTS_MAX = 1024;
-/** Parquet stores a length before each string. */
+/** The largest gap between strings that count as adjacent. Parquet stores a length before each. */
 const GAP_BYTES_MAX = 4;
 /** Shorter literals rule out too little. */
 const LITERAL_BYTES_MIN = 2;
@@ -33,7 +40,7 @@ export class PageSweep {
   readonly #search: Search;
   readonly #memory: Buffer;
   readonly #literal: Uint8Array;
-  /** Whether a string matches if it only has the literal. */
+  /** Whether containing the literal is enough for a match, as with `LIKE '%error%'`. */
   readonly #isDecisive: boolean;
   readonly #bytes: ByteMatcher | undefined;
   readonly #matches: (text: string) => boolean;
@@ -73,7 +80,10 @@ export class PageSweep {
     }
   }
 
-  /** Copies strings while they are adjacent. Returns their number, or 0 if the first is too long. */
+  /**
+   * Copies adjacent strings from code `first` on, and fills STARTS and ENDS. Returns their number,
+   * or 0 if the first is too long for a batch.
+   */
   #load(dictionary: SourceDictionary, first: number, countMax: number): number {
     const { bytes, from } = dictionary.utf8!(first);
     // Shared memory is copied word by word only between addresses that are aligned alike.
@@ -97,6 +107,7 @@ export class PageSweep {
     const { length } = this.#literal;
     const isSliced = this.#bytes === undefined && isAscii(this.#memory.subarray(STARTS[0], end));
     const ascii = isSliced ? this.#memory.toString('latin1', 0, end) : undefined;
+    // The address of the literal's next occurrence. Strings that end before it cannot match.
     let hit = 0;
     for (let at = 0; at < results.length; at++) {
       if (length > 0 && hit < STARTS[at]!) hit = this.#search.find(STARTS[at]!, end, length);

@@ -1,4 +1,9 @@
-/** Finds parts of a pattern that every match has, and that are cheaper to search for. Pure. */
+/**
+ * Analyzes LIKE patterns and regular expressions for parts that every matching string must contain,
+ * such as `timeout` in `%timeout%`. page-sweep.ts and text-test.ts search for such a part first,
+ * because that rejects most strings more cheaply than the whole pattern. The analysis is
+ * conservative: for syntax that it does not understand, it finds nothing. Pure.
+ */
 import type { TextCondition } from '../../../operators/api.ts';
 
 /**
@@ -23,8 +28,9 @@ export function requiredLiteral(condition: TextCondition): string {
 }
 
 /**
- * Returns what follows the last `.*` of a regular expression. If a string lacks that, a
- * backtracking engine would search for it again after every match of the beginning.
+ * Returns the part of a regular expression after its last top-level `.*`, such as `b` for `a.*b`.
+ * Testing that part first avoids quadratic time: in a string without `b`, a backtracking engine
+ * would search for it again after every `a`.
  */
 export function requiredTail(pattern: string): string | undefined {
   const tokens = tokensOf(pattern);
@@ -38,6 +44,7 @@ export function requiredTail(pattern: string): string | undefined {
   return at < 0 || tail === '' || QUANTIFIER.test(tail) ? undefined : tail;
 }
 
+/** Returns the runs of plain characters that are outside all groups and have no quantifier. */
 function literalsIn(pattern: string): readonly string[] {
   const literals = [''];
   for (const { text, isOutermost, next } of tokensOf(pattern)) {
@@ -47,7 +54,10 @@ function literalsIn(pattern: string): readonly string[] {
   return literals;
 }
 
-/** Returns no tokens unless all are understood, and every match needs all outermost ones. */
+/**
+ * Splits a regular expression into tokens. `isOutermost` marks those outside all groups. Returns
+ * none if some syntax is not understood, or if a top-level `|` makes every part optional.
+ */
 function tokensOf(pattern: string) {
   const texts = pattern.match(TOKEN) ?? [];
   let depth = 0;

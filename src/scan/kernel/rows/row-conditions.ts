@@ -1,5 +1,8 @@
 /**
- * Compiles row predicates into tests.
+ * Compiles the conditions of WHERE and CASE (RowFilter) into a tree of tests that run without SQL,
+ * for row-selection.ts and row-values.ts. A test works on a vector of up to 1,024 rows, and removes
+ * the rows that fail from its selection, the list of rows that are left (row-test.ts). A slice is a
+ * vector whose rows all belong to one series.
  *
  * A predicate is true, false or NULL for a row. A negated test keeps the rows for which it is
  * false, so NOT is pushed down to the leaves, swapping AND and OR on the way (De Morgan's laws).
@@ -20,9 +23,13 @@ import { type SeriesTest, seriesTest } from './series-filter.ts';
 import { MATCH, NO_MATCH, TextTest } from './text-test.ts';
 import { TimeTest } from './time-ranges.ts';
 
-/** Makes the view of what is tested. */
+/**
+ * Creates the view through which a test reads a column or expression. It is passed in because
+ * row-values.ts, which implements it, imports this file.
+ */
 export type ViewOf = (operand: Operand, as?: 'stored' | 'double') => ColumnView;
 
+/** Returns a test that keeps the rows for which the filter is true, or false if `isNegated`. */
 export function rowTest(
   filter: RowFilter,
   viewOf: ViewOf,
@@ -78,8 +85,8 @@ export function rowTest(
 }
 
 /**
- * Tests one column. Rows in which it is NULL do not pass. The loops are methods, as Node.js would
- * compile those of a new function in each statement again.
+ * The base of tests on one column. Rows in which the column is NULL do not pass. The loops are
+ * methods and not closures, which Node.js would compile again for each statement.
  */
 abstract class ColumnTest implements RowTest {
   protected readonly view: ColumnView;
@@ -104,8 +111,13 @@ abstract class ColumnTest implements RowTest {
   protected abstract pass(view: ColumnView, rows: VectorRows, out: Int32Array): void;
 }
 
+/**
+ * Tests a string column. Rows store codes of a dictionary, and TextTest caches the result for each
+ * code, so most rows cost one lookup.
+ */
 class OfText extends ColumnTest {
   readonly #test: TextTest;
+  /** The result of TextTest with which a row passes. */
   readonly #passing: number;
 
   constructor(view: ColumnView, test: TextTest, expected: boolean) {
@@ -114,7 +126,10 @@ class OfText extends ColumnTest {
     this.#passing = expected ? MATCH : NO_MATCH;
   }
 
-  /** A vector with a single string, as dimensions mostly have, is decided by one test. */
+  /**
+   * If all strings of a row group's vector have the same code, as is common for dimensions, one
+   * test decides the whole vector.
+   */
   override passing({ source, slice }: VectorRows): Passing {
     const { column } = this.view;
     if (source.reader !== undefined || column.kind === 'computed') return 'some';
@@ -139,7 +154,8 @@ class OfText extends ColumnTest {
     const loops = tested.results.length < stored.dictionary.size ? undefined : selectLoops(rows);
     if (loops?.selectCodes(rows, view, { results: tested.results, expected: passing }, out)) return;
     let count = 0;
-    // The inner loop calls nothing, so that its arrays are looked up once.
+    // The outer loop tests one code. The inner one continues up to the next untested code, and
+    // makes no calls, so that V8 loads its arrays only once.
     for (let at = from; at < until; ) {
       this.#test.resultOf(tested, ints[base + order[at]!]!);
       const { results } = tested;
@@ -156,7 +172,10 @@ class OfText extends ColumnTest {
   }
 }
 
-/** Most vectors lack an identifier, which a native search finds out fastest. */
+/**
+ * Keeps the rows with one particular code. A rare string, such as a request id, is missing from
+ * most vectors, which includes() finds out faster than the loop.
+ */
 function keepCode(
   { ints, base }: ColumnView,
   code: number,
@@ -206,6 +225,7 @@ class SameText extends ColumnTest {
   }
 }
 
+/** Keeps the rows in which a boolean column has the expected value. */
 class OfFlag extends ColumnTest {
   readonly #expected: 0 | 1;
 
@@ -271,11 +291,14 @@ class OfSeriesTest implements RowTest {
   }
 }
 
-/** Several tests, of which one may decide for all rows of a slice. */
+/**
+ * The base of AND and OR. One operand can decide a whole vector without reading its rows: with
+ * `none` for AND, and with `all` for OR. That result is `deciding`.
+ */
 abstract class Tests {
   readonly #tests: readonly RowTest[];
   readonly #deciding: Passing;
-  /** The first ones of these tests have to read the current rows. */
+  /** Its first `undecidedCount` elements are the tests that have to read the current vector. */
   protected readonly undecided: RowTest[] = [];
   protected undecidedCount = 0;
 
@@ -316,7 +339,10 @@ export class AllTest extends Tests implements RowTest {
     }
   }
 
-  /** The blocks that any test excludes need not be read for the others. */
+  /**
+   * Removes the blocks of BLOCK_ROWS rows that any test rules out by their minimum and maximum, so
+   * that no test reads them.
+   */
   #skipBlocks(rows: VectorRows, out: Int32Array): void {
     const { from, until } = rows;
     let blocks = 0;
@@ -335,7 +361,10 @@ export class AllTest extends Tests implements RowTest {
   }
 }
 
-/** Keeps the rows that pass at least one of its tests. Each reads those that the others have left. */
+/**
+ * Keeps the rows that pass at least one of its tests. Each test reads only the rows that have
+ * failed the earlier ones.
+ */
 class AnyTest extends Tests implements RowTest {
   readonly #passed = { bytes: new Uint8Array(CHUNK_ROWS_MAX), base: 0 };
   readonly #tested = new Int32Array(CHUNK_ROWS_MAX);

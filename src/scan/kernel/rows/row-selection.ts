@@ -1,7 +1,14 @@
 /**
- * Selects the rows of a tile that pass the filters of a scan. Filters on dimensions and the measure
- * name are decided once for each series, then the time narrows each slice, and filters on measures
- * are decided row by row.
+ * Applies the WHERE clause of a scan without SQL. This is the entry point to the filters of this
+ * directory. Rows in memory are stored in tiles, as slices of up to 1,024 rows of one series in
+ * order of time. Filtering narrows the list of a slice's selected rows in three steps:
+ *
+ *     1. conditions on dimensions and the measure name   once for each series
+ *     2. the range of time                               by binary search in each slice
+ *     3. all other conditions                            row by row (row-conditions.ts)
+ *
+ * RowSelection does all three for one tile. RowFilters does the last two, for callers that have
+ * chosen the series themselves, or only the last for rows that are not in a slice.
  */
 
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
@@ -14,7 +21,7 @@ import { viewOf } from './row-values.ts';
 import { type SeriesTest, seriesTest } from './series-filter.ts';
 import { TimeClamp } from './time-ranges.ts';
 
-/** A cheap test that runs before the row filters. */
+/** A cheap test that runs before the row filters, such as the current bound of a top-N search. */
 export interface Prefilter {
   /** Returns false if no row is left. */
   narrow(rows: VectorRows): boolean;
@@ -35,6 +42,9 @@ export class RowSelection implements SliceFilter {
     this.#rows = new SliceRows(tile);
   }
 
+  /**
+   * Returns the rows of a slice that pass, valid until the next call, or undefined if none does.
+   */
   rowsOf(slice: number, first?: Prefilter): SliceRows | undefined {
     const rows = this.#rows.begin(this.#tile, slice);
     if (rows.series !== this.#series) {

@@ -1,6 +1,9 @@
 /**
- * The interface and helpers of row tests. A test first tries to decide a whole slice without
- * reading rows, then narrows the selection to the rows that pass, so each further test reads fewer.
+ * Defines RowTest, the interface of all conditions that are evaluated on rows without SQL, and has
+ * loops that its implementations share. row-conditions.ts builds the tests. They work on a vector
+ * of up to 1,024 rows, whose selection lists the rows that have passed so far. A test first tries
+ * to decide the whole vector without reading it. If it cannot, it narrows the selection to the rows
+ * that pass, so each further test reads fewer.
  *
  * The narrowing loops write every row and advance only past one that passes. They are branch-free,
  * because mispredicted branches are slow when results vary from row to row.
@@ -10,13 +13,17 @@ import { IN_PLACE, type Passing, type VectorRows } from './open-tile.ts';
 import { selectLoops } from './select-loops.ts';
 
 export interface RowTest {
-  /** Returns which rows of the slice pass, as far as is known without reading them. */
+  /** Returns which rows of the vector pass, as far as is known without reading them. */
   passing(rows: VectorRows): Passing;
-  /** Returns false if no row passes in a block of the slice of the last passing() call. */
+  /**
+   * Returns false if no row passes in one block of BLOCK_ROWS rows, within the vector of the last
+   * passing() call.
+   */
   mayPass?(block: number): boolean;
   /**
-   * Leaves the rows that pass, in their order. They are written to `out`, which may be the list that
-   * they are in. It may only be called after passing() has returned `some` for the slice.
+   * Narrows the selection to the rows that pass, and keeps their order. The new list is written to
+   * `out`, which may be the current one. It may only be called after passing() has returned `some`
+   * for the vector.
    */
   narrow(rows: VectorRows, out: Int32Array): void;
 }

@@ -1,8 +1,11 @@
 /**
- * Makes views of columns, also of those that are computed (calculations.ts).
+ * Creates the views (column-view.ts) through which filters, grouping keys, aggregates and window
+ * functions read a column or a numeric expression, one vector of up to 1,024 rows at a time.
+ * Arithmetic is in calculations.ts. CASE is implemented here, because it needs row conditions.
  *
- * A CASE copies the rows of each branch from its value. If all rows of the slice are of one branch,
- * as with a condition on a dimension, nothing is copied.
+ * A CASE evaluates each branch for the rows that take it, and copies the results into one array. If
+ * the whole vector takes one branch, as one series does with a condition on a dimension, nothing is
+ * copied.
  */
 
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
@@ -21,7 +24,9 @@ import { IN_PLACE, type VectorRows } from './open-tile.ts';
 import { rowTest } from './row-conditions.ts';
 import { keepMarked, mark, type RowTest } from './row-test.ts';
 
-/** Makes the view of a column, also of one that is computed. */
+/**
+ * Returns the view of a column or expression. With `double`, a stored bigint is read as a double.
+ */
 export function viewOf(operand: Operand, as: 'stored' | 'double' = 'stored'): ColumnView {
   if (operand.kind !== 'computed') return new ColumnView(operand, as);
   const { type, value } = operand;
@@ -44,7 +49,10 @@ function valuesOf(value: RowValue, type: ComputedType): ComputedValues {
   });
 }
 
-/** Values that are first stored by row number. */
+/**
+ * Assembles a column from parts that each cover some rows. put() stores values by row number, and
+ * showFor() then indexes them by position in the selection, as readers of a view expect.
+ */
 class ValuesOfRows extends ShownValues {
   protected readonly cells = new RowCells();
   protected readonly hasValue = new Uint8Array(CHUNK_ROWS_MAX);
@@ -78,7 +86,7 @@ class ValuesOfRows extends ShownValues {
     this.gather(rows, 'integer');
     const valid = order === IN_PLACE ? hasValue : this.#valid;
     if (valid !== hasValue) for (let at = from; at < until; at++) valid[at] = hasValue[order[at]!]!;
-    // Unlike the method of typed arrays, this one uses memchr().
+    // Searches for a NULL. Unlike indexOf() of typed arrays, that of Buffer uses memchr().
     const missing = Buffer.prototype.indexOf.call(valid, 0, from);
     this.valid = missing < 0 || missing >= until ? undefined : valid;
   }
@@ -89,7 +97,10 @@ interface Branch {
   readonly values: ComputedValues;
 }
 
-/** A branch is computed for its own rows alone, as it may fail in others. */
+/**
+ * Evaluates CASE. A branch is computed only for the rows that take it, because it may fail in
+ * others, for example with an overflow.
+ */
 class Choice extends ValuesOfRows implements ComputedValues {
   readonly #branches: readonly Branch[];
   readonly #otherwise: ComputedValues;
@@ -108,6 +119,8 @@ class Choice extends ValuesOfRows implements ComputedValues {
 
   bind(rows: VectorRows): void {
     const { order, from, until } = rows;
+    // `rest` is the value of the rows that no earlier branch takes. `isDivided` becomes true once a
+    // condition has to be tested row by row.
     let rest = this.#otherwise;
     let isDivided = false;
     for (const { test, values } of this.#branches) {

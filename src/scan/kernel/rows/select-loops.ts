@@ -1,6 +1,12 @@
 /**
- * Narrows long selections in WebAssembly (select-loops.wat), which checks no bounds for each value.
- * That more than pays for copying a vector in and its selection out.
+ * Has the WebAssembly versions (select-loops.wat) of the loops with which filters narrow a
+ * selection, the list of those rows of a vector (up to 1,024 rows) that have passed so far.
+ * WebAssembly checks no bounds for each value, which for long selections more than pays for copying
+ * the values in and the list out. The filters in this directory call selectLoops(), and use a
+ * JavaScript loop if it returns undefined.
+ *
+ * Narrowing takes two steps. The first writes a byte, the mark, for each selected row. The second
+ * keeps the rows that have the expected mark, four at a time with SIMD.
  */
 
 import { instantiate, type WasmExports } from '../../../base/bytes/webassembly.ts';
@@ -17,7 +23,11 @@ type Values = Pick<Vector, 'doubles' | 'ints' | 'base'> & {
   readonly valid: Uint8Array | undefined;
 };
 
-/** The addresses of the regions. IDENTITY is a copy of IN_PLACE, and ONES of ALL_VALID. */
+/**
+ * WebAssembly memory is divided into regions of this size, whose addresses follow. CELLS and BYTES
+ * hold the input, ROWS the selection, and KEPT the output. IDENTITY is a copy of IN_PLACE, and ONES
+ * of ALL_VALID.
+ */
 const REGION_BYTES = 8 * CHUNK_ROWS_MAX + 256;
 const CELLS = 0;
 const BYTES = REGION_BYTES;
@@ -40,13 +50,17 @@ class SelectLoops {
   constructor() {
     this.#ints.set(IN_PLACE, IDENTITY / 4);
     this.#bytes.fill(1, ONES, ONES + CHUNK_ROWS_MAX);
+    // For each subset of four row numbers, the SIMD shuffle that moves its members to the front.
     for (let subset = 0; subset < 16; subset++) {
       const bytes = IN_PLACE.subarray(0, 16).filter((byte) => (subset >> (byte >> 2)) & 1);
       this.#bytes.set(bytes, SHUFFLES + 16 * subset);
     }
   }
 
-  /** Compares doubles with a number, or integers with a bigint. NULL never passes. */
+  /**
+   * Keeps the rows whose value passes a comparison with a constant: doubles with a number, or
+   * integers with a bigint. `passes` is a mask of outcomes (comparison.ts). NULL never passes.
+   */
   compare(
     rows: VectorRows,
     { doubles, ints, base, valid }: Values,
@@ -83,8 +97,9 @@ class SelectLoops {
   }
 
   /**
-   * Keeps the rows whose code has the expected result. No row may be NULL. Returns false, and
-   * changes nothing, if a result is 0 or if there are too many to copy.
+   * Keeps the rows for whose dictionary code `results` has the expected value. No row may be NULL.
+   * Returns false, and changes nothing, if a code is untested (its result is 0) or if `results` is
+   * too large to copy.
    */
   selectCodes(
     rows: VectorRows,
@@ -103,7 +118,10 @@ class SelectLoops {
     return true;
   }
 
-  /** Sets the byte of each position to the bit of its row, inverted if `flip` is 1. */
+  /**
+   * Unpacks a bitmap of NULLs: sets `into` at each position of the selection to the bit of its row,
+   * inverted if `flip` is 1.
+   */
   expandBits(rows: VectorRows, bits: Uint8Array, flip: number, into: Uint8Array): void {
     const count = rows.until - rows.from;
     this.#bytes.set(bits, BYTES);
@@ -112,13 +130,14 @@ class SelectLoops {
     into.set(this.#bytes.subarray(KEPT, KEPT + count), rows.from);
   }
 
-  /** Returns the address of the first selected row. */
+  /** Makes the selected row numbers available in WebAssembly memory, and returns their address. */
   #load({ order, from, until }: VectorRows): number {
     if (order === IN_PLACE) return IDENTITY + 4 * from;
     this.#ints.set(order.subarray(from, until), ROWS / 4);
     return ROWS;
   }
 
+  /** Narrows the selection to the rows whose mark is `expected`. */
   #keep(rows: VectorRows, expected: number, out: Int32Array): void {
     const end = this.#loops.keep(
       MARKS,

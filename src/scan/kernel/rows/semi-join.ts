@@ -1,4 +1,9 @@
-/** Keeps the rows whose string is in the result of a sub-query, by comparing ordinals. */
+/**
+ * Implements the filter `column IN (SELECT …)` for strings, as a RowTest that row-conditions.ts
+ * creates. The sub-query has already run, and its result is a set of strings. Each row's string is
+ * translated to its ordinal, an integer that identifies it throughout the scan
+ * (texts/text-ordinals.ts), and an array by ordinal says whether it is in the set.
+ */
 import { ValueKey } from '../groups/value-keys.ts';
 import type { TextOrdinals, TextSet } from '../texts/text-ordinals.ts';
 import type { ColumnView } from './column-view.ts';

@@ -1,6 +1,11 @@
 /**
- * Filters series by their dimensions and measure name, in SQL's three-valued logic: a filter is
- * true, false, or undefined for NULL. The rows of a series count if all filters are true.
+ * Evaluates conditions on dimensions and the measure name. These columns are constant within a
+ * series, so scans, index lookups and summaries test each series once instead of each row. The
+ * source of a series, a tile in memory or the summary of an object, stores each of these strings as
+ * a code in its dictionary.
+ *
+ * The tests follow SQL's three-valued logic: a result is true, false, or undefined for NULL. The
+ * rows of a series are read only if it is true.
  */
 import { assert, assertNever } from '../../../base/assert.ts';
 import type { KernelColumn, SeriesFilter } from '../../../operators/api.ts';
@@ -9,6 +14,7 @@ import { TextTest } from './text-test.ts';
 
 export type SeriesTest = (tile: SeriesSource, series: number) => boolean | undefined;
 
+/** Compiles the AND of the filters. */
 export function seriesTest(filters: readonly SeriesFilter[]): SeriesTest {
   return filters.length === 0 ? () => true : testOf({ kind: 'and', operands: filters });
 }

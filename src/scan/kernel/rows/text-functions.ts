@@ -1,4 +1,9 @@
-/** Evaluates functions of strings, with the same code as the SQL functions of these names. */
+/**
+ * Evaluates string functions such as url_extract_host() and json_extract_scalar() for filters and
+ * GROUP BY keys that run without SQL. It uses the same code as the SQL functions of these names.
+ * texts/text-ordinals.ts calls it with a code, the index of a string in a dictionary. The functions
+ * are expensive, so results are cached both by code and by input string.
+ */
 
 import { assertNever } from '../../../base/assert.ts';
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
@@ -10,19 +15,25 @@ import type { TextFunction } from '../../../operators/api.ts';
 
 type TextTransform = (text: string) => string | null;
 
-/** The number of results that are kept by code. It covers a slice, and is a power of two. */
+/** The size of the cache by code. It is a power of two, and larger than a vector of rows. */
 const RECENT = 2 * CHUNK_ROWS_MAX;
-/** The overhead of a result that is kept by its string, and the size of all, in characters. */
+/** The cache by string is measured in characters: the overhead of an entry, and the total limit. */
 const ENTRY_CHARS = 64;
 const MEMOIZED_CHARS_MAX = 4 * 1024 * 1024;
 
 /** The results of applying some functions to the strings of a scan. */
 export class DerivedTexts {
   readonly #steps: readonly TextTransform[];
-  /** The results for the first strings, because the frequent ones occur in every tile. */
+  /**
+   * The results for the first strings seen. Frequent strings tend to be among them, and occur in
+   * every dictionary.
+   */
   readonly #byText = new Map<string, string | null>();
   #chars = 0;
-  /** A key often needs the results that a filter has just computed for the same rows. */
+  /**
+   * A direct-mapped cache for the codes of the current dictionary. A GROUP BY key often needs the
+   * results that a filter has just computed for the same rows.
+   */
   readonly #recentCodes = new Int32Array(RECENT).fill(-1);
   readonly #recent = new Array<string | null>(RECENT).fill(null);
   #dictionary: ScanDictionary | undefined;
@@ -55,7 +66,7 @@ export class DerivedTexts {
   }
 }
 
-/** Gives all row groups of a fragment the same DerivedTexts for the same functions. */
+/** Lets all parts of a scan that apply the same functions share one DerivedTexts and its caches. */
 export class SharedDerivedTexts {
   #byFunctions: Map<string, DerivedTexts> | undefined;
 

@@ -1,6 +1,11 @@
 /**
- * Presents a varchar measure as 64-bit hashes of its strings. They are the same in all tiles and
- * processes, so that distinct strings can be counted like distinct integers.
+ * Presents a string measure as a column of 64-bit hashes, so that approx_distinct() can count
+ * strings like integers (states/aggregate-states.ts). Rows store codes that are valid only in the
+ * dictionary of their own tile or row group, whereas a hash is the same in all of them and in every
+ * process.
+ *
+ * Dictionaries of the column cache have the hashes stored. For others, they are computed on demand
+ * and cached by code.
  */
 
 import { hash32Range } from '../../../base/bytes/hash.ts';
@@ -9,7 +14,10 @@ import { ByDictionary } from './by-dictionary.ts';
 import { ColumnView, type ComputedValues, RowCells } from './column-view.ts';
 import type { VectorRows } from './open-tile.ts';
 
-/** An entry of the direct-mapped cache has the code, the tag of its dictionary, and the hash. */
+/**
+ * An entry of the direct-mapped cache has the code, a tag that identifies its dictionary, and the
+ * two halves of the hash.
+ */
 const ENTRY_INTS = 4;
 /** The cache has at most this many entries; a power of two. */
 const ENTRIES_MAX = 2 ** 17;

@@ -1,13 +1,16 @@
 /**
- * Tests strings against a condition, at most once for each code of a dictionary, and on
- * their bytes where possible (byte-matcher.ts).
+ * Evaluates a string condition (a comparison, IN, LIKE or a regular expression) for the filters in
+ * row-conditions.ts and series-filter.ts. A row stores a string as a code, an index into the
+ * dictionary of its tile or row group. The result is cached for each code, so further rows with the
+ * same string cost one lookup. Strings are tested as bytes where possible (byte-matcher.ts).
  *
- * Strings are tested when a row first has them. Rows are grouped by series, so this visits a large
- * dictionary in random order. Once several strings of a page have been tested that way, the bytes
- * of all its strings are tested in the order in which they are stored, which avoids cache misses.
+ * A string is tested when a row first has it. Rows are grouped by series, so this visits a large
+ * dictionary in random order. A dictionary may be stored in pages of adjacent strings. Once several
+ * strings of a page have been tested, the whole page is tested in storage order (a sweep), which
+ * avoids cache misses.
  *
  * A test for equality reads no strings at all if the codes of its constants have been looked up
- * (text-lookups.ts), or can be found by the hashes of a cached column.
+ * (scan/select/text-lookups.ts), or can be found by the hashes of a cached column.
  */
 
 import { expressionAtStart, translateJavaRegexp } from '../../../base/text/java-regexp.ts';
@@ -30,15 +33,21 @@ import { NO_BYTES } from './vector.ts';
 /** The cached result for a string: 0 if untested, or one of these. */
 export const NO_MATCH = 1;
 export const MATCH = 2;
-/** The functions have returned NULL. */
+/** The condition is NULL, because a function that is applied to the string has returned NULL. */
 const UNKNOWN = 3;
 
 /** A whole page is tested once this many of its strings have been requested. */
 const SWEEP_REQUESTS = { cheap: 2, costly: 8 };
-/** Testing a string takes as long as comparing its stored hash with about this many others. */
+/**
+ * Up to this many constants are searched among a dictionary's stored hashes. Testing one string
+ * takes as long as comparing about this many hashes.
+ */
 const SEARCHED_CONSTANTS_MAX = 16;
 
-/** The results for a larger dictionary do not stay in the processor's first cache. */
+/**
+ * From this size of a dictionary on, onlyCodeOf() is used, because the array of results no longer
+ * stays in the processor's first-level cache.
+ */
 const SEARCHED_CODES_MIN = 16_384;
 
 /** What is known about the strings of one dictionary. */
@@ -60,10 +69,13 @@ export class TextTest {
   readonly #tested = new ByDictionary(untested);
   readonly #matches: (text: string) => boolean;
   readonly #condition: TextCondition;
-  /** It is compiled for the first dictionary that has bytes, which those of summaries have not. */
+  /** Compiled when a dictionary first offers UTF-8 bytes. The dictionaries of summaries do not. */
   #bytes: ByteMatcher | undefined;
   #patterns: PageSweep | undefined;
-  /** Present if the condition tests the results of functions, each of which is tested once. */
+  /**
+   * Present if the condition tests the result of functions, as in `url_extract_host(url) = 'a'`.
+   * Many strings can have the same result, which is tested once and cached in #byOrdinal.
+   */
   readonly #derived: TextOrdinals | undefined;
   readonly #byOrdinal = { results: NO_BYTES };
   /** The result if the functions return NULL. */
@@ -89,8 +101,9 @@ export class TextTest {
   }
 
   /**
-   * Returns the only code that has this result, or -1 if none has it. Returns undefined if that is
-   * unknown, or if the dictionary is so small that its results are looked up as fast.
+   * For an equality with one constant, returns the only code that has this result, or -1 if none
+   * has it. The caller can then compare codes directly. Returns undefined for other conditions, if
+   * the code is unknown, or if the dictionary is so small that looking up results is as fast.
    */
   onlyCodeOf(tested: Tested, result: number): number | undefined {
     const { dictionary } = tested;
@@ -106,8 +119,10 @@ export class TextTest {
     return tested.results[code] || this.#evaluate(tested, code);
   }
 
+  /** Computes and caches the result of an untested code, and perhaps those of further codes. */
   #evaluate(tested: Tested, code: number): number {
     const { dictionary } = tested;
+    // This is the first code of its dictionary to be tested.
     if (tested.requests === undefined) {
       tested.requests = new Map();
       if (this.#fillFromCodes(tested)) return tested.results[code]!;
@@ -143,7 +158,10 @@ export class TextTest {
     return count === (this.#bytes?.isCheap ? SWEEP_REQUESTS.cheap : SWEEP_REQUESTS.costly);
   }
 
-  /** Returns false unless the codes of all constants are known. */
+  /**
+   * For an equality or IN, fills in the results of the whole dictionary from the codes of the
+   * constants. Returns false, and does nothing, unless all those codes are known.
+   */
   #fillFromCodes(tested: Tested): boolean {
     const { dictionary } = tested;
     const { size, knownCodes } = dictionary;
@@ -199,6 +217,7 @@ export class TextTest {
   }
 }
 
+/** Compiles a condition into a test of decoded strings. */
 export function matcherOf(condition: TextCondition): (text: string) => boolean {
   if (condition.kind === 'like') return likeMatcher(condition);
   if (condition.kind === 'is-null') return () => false;

@@ -1,4 +1,9 @@
-/** Narrows vectors to ranges of time. */
+/**
+ * Filters rows by a range of time, in two ways. TimeClamp applies the time range of a whole scan
+ * (row-selection.ts) by binary search in a slice, which has up to 1,024 rows of one series in order
+ * of time. TimeTest is a row condition (row-conditions.ts). It also works below OR and NOT, and on
+ * rows in any order.
+ */
 
 import { larger, smaller } from '../../../base/numbers/arithmetic.ts';
 import type { TimeRange } from '../../../operators/api.ts';
@@ -10,15 +15,15 @@ import { vectorLoops } from './vector-loops.ts';
 const TIME_MAX = 2n ** 63n - 1n;
 
 /**
- * The two halves of a time. The high half may exceed 32 bits, and the limit is then before or after
- * every time that can be stored.
+ * The low and high 32 bits of a bound. `high` may exceed 32 bits, and the bound is then before or
+ * after every time that can be stored.
  */
 interface Limit {
   readonly low: number;
   readonly high: number;
 }
 
-/** Narrows rows that are in place to those within a range of times. */
+/** Narrows a slice to a range of times. No other filter may have removed rows from its middle. */
 export class TimeClamp {
   readonly #from: Limit | undefined;
   readonly #until: Limit | undefined;
@@ -47,7 +52,7 @@ function limitAt(time: bigint): Limit {
 /** Keeps the rows inside a range of times, or those outside it. */
 export class TimeTest implements RowTest {
   readonly #clamp: TimeClamp;
-  /** The range with both ends, limited to the times that can be stored. */
+  /** The range with inclusive ends, limited to the times that can be stored. */
   readonly #range: { readonly first: bigint; readonly last: bigint; readonly isInside: boolean };
   readonly #roundedFirst: number;
   readonly #roundedLast: number;
@@ -69,13 +74,17 @@ export class TimeTest implements RowTest {
     return inside === 'all' ? 'none' : 'all';
   }
 
+  /**
+   * Returns which rows of the vector are inside the range, as far as known without testing each.
+   */
   #inside({ source, slice, firstRow, endRow }: VectorRows): Passing {
     if (source.reader === undefined) {
       const { minTime, maxTime } = source;
       const { first, last } = this.#range;
       if (first > last || first > maxTime || last < minTime) return 'none';
       if (first <= minTime && maxTime <= last) return 'all';
-      // Rounding keeps the order of times, but may make them equal.
+      // The bounds are rounded to doubles, which can make different times equal. Only strict
+      // comparisons of them are therefore conclusive.
       const { bounds } = source.zoneOf(TIME, slice);
       if (bounds[1]! < this.#roundedFirst || bounds[0]! > this.#roundedLast) return 'none';
       return bounds[0]! > this.#roundedFirst && bounds[1]! < this.#roundedLast ? 'all' : 'some';

@@ -1,7 +1,14 @@
 /**
- * Loops over one vector that JavaScript runs slowly, because they need 64-bit integers or SIMD
- * (vector-loops.wat). Their input is copied to WebAssembly memory, which all kernels of a thread
- * share, so a result is valid only until the next vector is read.
+ * Runs loops over one vector (up to 1,024 rows) in WebAssembly (vector-loops.wat), because they
+ * need 64-bit integers or SIMD:
+ *
+ *     selectBetween()                     filters by a range of time, for time-ranges.ts
+ *     floorTo()                           computes the starts of time bins, for bin-starts.ts
+ *     beginRuns(), split…(), listRuns()   find runs of rows with equal keys, for GROUP BY
+ *
+ * Some inputs are indexed by row number, and others by position in the list of selected rows. They
+ * are copied to WebAssembly memory, which the whole thread shares, so a result is valid only until
+ * the next vector is read.
  */
 
 import { instantiate, type WasmExports } from '../../../base/bytes/webassembly.ts';
@@ -25,7 +32,10 @@ interface Loops extends WasmExports {
   listMarks(mark: number, end: number, first: number, to: number, limit: number): number;
 }
 
-/** Cells of 8 or 4 bytes. That of row or position 0 is at `base`. */
+/**
+ * An array of values (cells) of 8 or 4 bytes. `base` is the index of the value of row or position
+ * 0.
+ */
 interface Cells {
   readonly ints: Int32Array;
   readonly base: number;
@@ -37,15 +47,16 @@ const CELLS = 0;
 const FLOORS = REGION_BYTES;
 const ROWS = 2 * REGION_BYTES;
 const STARTS = 3 * REGION_BYTES;
+/** A bitmap in which bit i is set if a run ends at position `from + i` of the selection. */
 const MARKS = 4 * REGION_BYTES;
-/** A loop copies fewer integers faster than a call of set(). */
+/** Below this many integers, a loop copies faster than a call of set(). */
 const SET_INTS_MIN = 48;
 
 export class VectorLoops {
   readonly #loops = instantiate<Loops>(WASM);
   readonly #ints = new Int32Array(this.#loops.memory.buffer);
   readonly #bytes = new Uint8Array(this.#loops.memory.buffer);
-  /** The halves of the result of floorTo(), by position. */
+  /** The result of floorTo(): the low and high 32 bits for each position. */
   readonly floors = this.#ints.subarray(FLOORS / 4);
   /** The result of listRuns(): the position at which each run starts, and the end of the last. */
   readonly runStarts = this.#ints.subarray(STARTS / 4);
@@ -108,7 +119,8 @@ export class VectorLoops {
   /** Fills `runStarts`, and returns the number of runs, or 0 if there are more than `runsMax`. */
   listRuns(rows: VectorRows, runsMax: number): number {
     const end = endOfMarks(rows);
-    // The last row ends a run, and the marks after it come from cells of earlier vectors.
+    // Marks the last row as the end of a run, and clears the later marks, which come from values
+    // that earlier vectors have left in the memory.
     const last = 1 << ((rows.until - rows.from - 1) & 31);
     const word = (end >> 2) - 1;
     this.#ints[word] = (this.#ints[word]! & (last - 1)) | last;

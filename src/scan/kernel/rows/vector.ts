@@ -1,7 +1,13 @@
 /**
- * The one form in which operators read a column, whether its cells are in the slabs of a tile, in
- * the column cache or in a decoded chunk of a file. It refers to them in place. column-view.ts says
- * which of its arrays has each type.
+ * Finds the stored values of one column for a vector (up to 1,024 rows), so that filters and
+ * aggregates need not know where rows are stored. The source can be a tile in shared memory, whose
+ * vectors are slices of one series, or a row group from the column cache or a file.
+ *
+ * After locate(), the value of row r is at index `base + r` of the array for its type: `doubles`
+ * for doubles, `bytes` for booleans, and `ints` for the dictionary codes of strings. A 64-bit
+ * integer takes two elements of `ints`, from `2 * (base + r)` on. The arrays are those of the
+ * source wherever possible. Most code reads them through column-view.ts, which also applies the
+ * selection of rows.
  */
 
 import { assert } from '../../../base/assert.ts';
@@ -26,7 +32,7 @@ export class Vector implements VectorCells {
   doubles = NO_DOUBLES;
   ints = NO_INTS;
   bytes = NO_BYTES;
-  /** The cell of row 0, counted in cells of the column's size. */
+  /** The index of row 0, counted in values of the column's type. */
   base = 0;
   dictionary = NO_DICTIONARY;
   /** Undefined if no row is NULL. Otherwise row r is NULL if bit `firstBit + r` is `nullBit`. */
@@ -34,12 +40,15 @@ export class Vector implements VectorCells {
   firstBit = 0;
   nullBit = 0;
 
-  /** The code of a slice's series, repeated for all rows. */
+  /** The code of a slice's dimension or measure name, repeated for all rows. */
   #repeated: Int32Array | undefined;
-  /** The times of a slice that does not store them plainly. */
+  /** The decoded times of a slice that stores them compressed. */
   #decoded: Int32Array | undefined;
 
-  /** Returns false if the column is NULL in all rows. */
+  /**
+   * Points this object to a column of a vector. `slice` is as in VectorRows. Returns false if the
+   * column is found to be NULL in all rows, and the arrays must then not be read.
+   */
   locate(source: VectorSource, slice: number, column: KernelColumn): boolean {
     if (source.reader !== undefined) return this.#inSlice(source.reader, slice, column);
     const chunk = source.chunkOf(column);

@@ -1,12 +1,16 @@
 /**
- * An accumulator holds the state of one aggregate for every group of a result, in typed arrays.
+ * Defines the interface of accumulators, which compute aggregates without SQL. An accumulator holds
+ * the state of one aggregate for every group of a GROUP BY, in typed arrays. aggregate-states.ts
+ * creates them, and states.ts passes rows to them.
  *
- *   slot   a group of the result: a combination of dimensions and a bin
- *   state  what is kept of the rows of a slot, such as their sum; several aggregates may share one
+ *     slot       the index of a group in those arrays
+ *     state      what is kept of a group's rows, such as their sum; aggregates may share one
+ *     position   an index into the list of selected rows of a vector, which has up to 1,024 rows
+ *     run        a range of positions whose rows all belong to one slot
  *
- * Rows come slice by slice. Within a slice they come in runs that belong to one slot each, in the
- * order in which a cursor over the same snapshot yields them, because the sum of doubles depends on
- * their order. If the runs would be short, each row comes with its slot instead.
+ * Rows come one vector at a time, as a list of runs. The rows of a group keep the order of the
+ * scan, because the sum of doubles depends on their order. If the runs would be short, each row
+ * comes with its own slot number instead.
  *
  * The simplest accumulators are here, too: counts, and sums of doubles.
  */
@@ -17,7 +21,7 @@ import { NO_BYTES, NO_DOUBLES } from '../rows/vector.ts';
 import { extendedDoubles, extendedInts } from '../small-arrays.ts';
 
 export interface Accumulator {
-  /** Whether it holds so much that it should be read and cleared; absent if it never does. */
+  /** Whether it holds so much memory that its results should be taken and its slots cleared. */
   readonly isLarge?: boolean;
   /** Present if it knows the memory that it holds beyond a fixed size for each slot. */
   readonly bytes?: number;
@@ -25,11 +29,17 @@ export interface Accumulator {
   reserve(slots: number): void;
   /** Resets the slots from 0 up to, not including, `slots` to their state before the first row. */
   clear(slots: number): void;
-  /** Sets the slice whose rows are added next. Views are bound separately, as they are shared. */
+  /**
+   * Sets the vector whose rows are added next. Accumulators share their column views, so the caller
+   * binds those.
+   */
   bind?(rows: VectorRows): void;
-  /** Adds rows of the bound slice. */
+  /** Adds rows of the current vector. */
   add(runs: Runs): void;
-  /** Does the same with a slot for each position. Without it, scattered rows are sorted into runs. */
+  /**
+   * Like add(), but with the slot of each position. If any accumulator of a query lacks this
+   * method, the rows are sorted by group to form runs.
+   */
   addRows?(slots: Int32Array, rows: RowRange): void;
   /**
    * Returns the state of the first `slots` slots, for another accumulator to merge. The arrays are
@@ -84,7 +94,7 @@ export abstract class ColumnAccumulator<S extends SlotState> implements MergingA
   abstract merge(state: S, slotOf: Int32Array): void;
 }
 
-/** Runs of positions in a slice's selection, each belonging to one slot. Reused across slices. */
+/** The runs of one vector: run i has the positions [from[i], until[i]), and belongs to slots[i]. */
 export class Runs {
   count = 0;
   readonly slots = new Int32Array(CHUNK_ROWS_MAX);
@@ -99,10 +109,10 @@ export class Runs {
   }
 }
 
-/** The runs of the current vector. All kernels of a thread share them, as none keeps them. */
+/** The runs of the current vector. A thread needs only one list, as nothing keeps it for longer. */
 export const RUNS = new Runs();
 
-/** Adds the number of each group to the sum of its slot. */
+/** Merges partial sums: adds `cells[n]` to `sums[slotOf[n]]`. */
 export function addTo(sums: Float64Array, cells: Float64Array, slotOf: Int32Array): void {
   for (let at = 0; at < cells.length; at++) sums[slotOf[at]!]! += cells[at]!;
 }
@@ -117,7 +127,10 @@ type CountState = { readonly counts: Float64Array };
 
 /** Counts the rows in which a column has a value. */
 export class Counts extends ColumnAccumulator<CountState> {
-  /** Scattered rows are first counted in bytes, of which many more fit the processor's cache. */
+  /**
+   * addRows() counts in bytes, because many more of them fit the processor's cache. When a byte
+   * wraps around, 256 is added to `counts`. The count of a slot is the sum of both.
+   */
   #recent = NO_BYTES;
 
   constructor(view: ColumnView) {

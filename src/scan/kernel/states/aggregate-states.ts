@@ -1,11 +1,13 @@
 /**
- * Creates the states that the aggregates of a kernel need, and the columns of results that are made
- * of them. Aggregates share what they can: avg(x), sum(x) and stddev(x) read x through one view,
- * and the first two have one state.
+ * Chooses the implementation of each aggregate of a kernel (a filter and GROUP BY that run without
+ * SQL). It creates the accumulators, which keep a state such as a sum for every group
+ * (accumulator.ts), the views through which they read their input, and the result columns.
+ * Aggregates share what they can: avg(x), sum(x) and stddev(x) read x through one view, and the
+ * first two have one state.
  *
- * The first and the last row of a group are not kept here, because they are found differently in
- * rows that are read (kernel-run.ts) and in groups that several kernels have made
- * (merged-groups.ts).
+ * states.ts uses it to aggregate rows, and groups/merged-groups.ts to merge the states of several
+ * kernels. Aggregates that take their value from the first or last row of a group (its edge), such
+ * as max_by(x, time), work differently in the two, so the caller provides their columns.
  */
 
 import { assert, assertDefined, assertNever } from '../../../base/assert.ts';
@@ -59,9 +61,11 @@ export class AggregateStates {
   /** The columns of results, one for each aggregate. */
   readonly columns: readonly ResultColumn[];
   /**
-   * Their order depends on the aggregates alone, so that states of several kernels can be merged.
+   * The order of the accumulators depends only on the aggregates, so the states of several kernels
+   * can be merged by index.
    */
   readonly accumulators: MergingAccumulator[] = [];
+  /** The inputs of the accumulators. The caller binds each of them to every vector of rows. */
   readonly views = new Map<string, ColumnView>();
   readonly #edgeColumn: EdgeColumn;
   readonly #ordinals: ScanOrdinals;
@@ -166,7 +170,9 @@ export class AggregateStates {
     return halvesColumn(() => ({ ...state, has: state.seen }));
   }
 
-  /** Returns the state with this key, which also determines its class. */
+  /**
+   * Returns the accumulator with this key, and creates it if it is new. The key implies the class.
+   */
   #state<S extends MergingAccumulator>(key: string, create: () => S): S {
     const found = this.#byKey.get(key);
     if (found !== undefined) return found as S;
@@ -199,6 +205,7 @@ export class AggregateStates {
 function keyOf(column: Operand): string {
   if (column.kind === 'measure') return `measure ${column.columnId} ${column.type}`;
   if (column.kind !== 'computed') return JSON.stringify(column);
+  // Plain JSON rejects bigints, and does not distinguish NaN and the infinities, or 0 and -0.
   return JSON.stringify(column, (_, value: unknown) => {
     if (typeof value === 'bigint') return `${value}n`;
     return typeof value === 'number' && (!Number.isFinite(value) || Object.is(value, -0))
@@ -211,7 +218,7 @@ function cellsOf(column: Operand): 'double' | 'integer' {
   return columnTypeOf(column) === 'double' ? 'double' : 'integer';
 }
 
-/** What the states of aggregates are called where their names differ. */
+/** The name of an aggregate's state, where it differs from the aggregate's own kind. */
 const STATES: Readonly<Partial<Record<KernelAggregate['kind'], string>>> = {
   avg: 'sum',
   stddev_samp: 'moments',

@@ -1,8 +1,13 @@
 /**
- * Counts the distinct strings of a column in each slot, exactly. Each slot has a bitmap of their
- * ordinals. Those of the first slots are arrays, and the others have their words in a hash table.
+ * Computes count(DISTINCT x) of a string column exactly, as an accumulator (accumulator.ts) that
+ * aggregate-states.ts creates. Each string is translated to its ordinal, a small integer
+ * (texts/text-ordinals.ts). Each group, identified by its slot, has a bitmap of the ordinals that
+ * it has seen, in words of 32 bits:
  *
  *     slot 0  ordinals 1, 2, 1, 33  ─►  word (0, 0): 110   word (0, 1): 10  ─►  3
+ *
+ * The first slots have dense bitmaps, which are plain arrays. That would take too much memory for
+ * many groups, so the other slots keep only their non-zero words, in a hash table.
  */
 
 import { grownInts } from '../../../base/collections/group-table.ts';
@@ -20,23 +25,23 @@ import { extendedInts } from '../small-arrays.ts';
 import type { TextOrdinals } from '../texts/text-ordinals.ts';
 import type { MergingAccumulator, Runs } from './accumulator.ts';
 
-/** With more pairs, of up to 36 bytes each, a block of results is complete. */
+/** With more pairs of a slot and a string, of up to 36 bytes each, the state counts as large. */
 const PAIRS_MAX = 2 ** 20;
 /** The memory of a word with its entry in the hash table, just after that has grown. */
 const WORD_BYTES = 72;
 
-/** Slots get arrays while these would stay below this size together, and at most this many. */
+/** A slot gets a dense bitmap only while all of them fit this size, and are at most this many. */
 const DENSE_BYTES_MAX = 64 * 1024 * 1024;
 const DENSE_SLOTS_MAX = 1024;
 
-/** Pairs of a slot and the number of a string. */
+/** The state that is sent for merging: pairs of a slot and an index into `texts`. */
 export type DistinctTextState = {
   readonly slots: Int32Array;
   readonly numbers: Int32Array;
   readonly texts: readonly string[];
 };
 
-/** The state of a thread whose strings no other thread has. */
+/** The state that is sent if no other thread has the same strings, so that counts can be added. */
 type DisjointCounts = { readonly counts: Int32Array };
 
 const ONE = new Int32Array(1);
@@ -47,13 +52,16 @@ export class DistinctTexts implements MergingAccumulator {
   readonly #isDisjoint: boolean;
   /** The bitmaps of the first slots. */
   #dense: Int32Array[] = [];
-  /** Numbers the other words by their slot and their position in its bitmap. */
+  /** Maps a slot and the index of a word in its sparse bitmap to an index into #words. */
   #places = new PairTable();
   #words: Int32Array = new Int32Array(0);
   /** The number of bits that are set. */
   #pairs = 0;
   #counts: Int32Array = new Int32Array(0);
-  /** The number of the string that all bound rows have, if it belongs to their series. */
+  /**
+   * The ordinal that all current rows have, if they are of one series and the column is a dimension
+   * or the measure name. Otherwise each row has its own, in `#key.numbers`.
+   */
   #number: number | undefined;
 
   constructor(column: KernelColumn, ordinals: TextOrdinals, isDisjoint = false) {
@@ -144,7 +152,10 @@ export class DistinctTexts implements MergingAccumulator {
     return this.#isDisjoint ? { counts: this.#counts.subarray(0, slots) } : this.#allPairs();
   }
 
-  /** The strings are renumbered, because the table may have others too. */
+  /**
+   * Lists the bits that are set. The strings are renumbered so that only those in use are sent,
+   * because the table of ordinals may have others too.
+   */
   #allPairs(): DistinctTextState {
     const { lefts, rights, count } = this.#places;
     const table = this.#key.values.texts;
@@ -180,7 +191,7 @@ export class DistinctTexts implements MergingAccumulator {
   readonly column = countColumn((slot) => this.#counts[slot]!);
 }
 
-/** Returns 1 if the bit of the number was not set in this word. */
+/** Sets bit `number % 32` of a word. Returns 1 if it was not set before, and otherwise 0. */
 function setBit(words: Int32Array, at: number, number: number): number {
   const word = words[at]!;
   words[at] = word | (1 << number);

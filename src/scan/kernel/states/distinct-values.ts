@@ -1,6 +1,8 @@
 /**
- * Counts the distinct numbers of each slot: exactly up to VALUES_MAX, and by adaptive sampling
- * beyond that.
+ * Computes approx_distinct() of 64-bit values (numbers, times, or hashes of strings), as an
+ * accumulator (accumulator.ts) that aggregate-states.ts creates. Each group, identified by its
+ * slot, is counted exactly up to VALUES_MAX values. Beyond that it keeps a sample, whose rate is
+ * given by its level (adaptive sampling):
  *
  *     level 0   all values                               1,000 found   about 1,000
  *     level 3   values whose hash begins with 3 zeros    3,000 found   about 3,000 · 2³
@@ -21,14 +23,14 @@ const VALUES_MAX = 4096;
 const RECENT = 1024;
 /** A hash begins with 0 to 32 zeros. */
 const LEVELS = 33;
-/** With more values, of some 30 bytes each, a block of results is complete. */
+/** With more values in all slots, of some 30 bytes each, the state counts as large. */
 const HELD_MAX = 2 ** 20;
 
 const CELL = new Int32Array(2);
 
 type DistinctState = {
   readonly levels: Int32Array;
-  /** For each value its slot, and its halves. */
+  /** For each sampled value, its slot and its low and high 32 bits. */
   readonly slots: Int32Array;
   readonly low: Int32Array;
   readonly high: Int32Array;
@@ -37,13 +39,13 @@ type DistinctState = {
 export class DistinctValues implements MergingAccumulator {
   readonly #view: ColumnView;
   readonly #isDouble: boolean;
-  /** The combinations of a slot and a value that were found, also on lower levels. */
+  /** All pairs of a slot and a value that were ever sampled. They stay when the level rises. */
   #values = new GroupTable(3);
   readonly #value = new Int32Array(3);
   /** A cache of recent (slot, value) pairs, which is faster to probe. */
   readonly #recent = new Int32Array(3 * RECENT).fill(-1);
   #levels: Int32Array = new Int32Array(0);
-  /** How many values of the slot's level, or of a higher one, were found. */
+  /** The size of each slot's sample: its values whose hash has at least `level` leading zeros. */
   #found: Int32Array = new Int32Array(0);
   /**
    * For each slot and level, the number of values whose hash has exactly that many leading zeros.
@@ -119,6 +121,7 @@ export class DistinctValues implements MergingAccumulator {
     while (this.#found[slot]! > VALUES_MAX) this.#rise(slot);
   }
 
+  /** Moves a slot to the next level, and stops counting the values that leave its sample. */
   #rise(slot: number): void {
     const level = this.#levels[slot]!++;
     this.#found[slot]! -= this.#byLevel[slot * LEVELS + level]!;
@@ -148,7 +151,7 @@ export class DistinctValues implements MergingAccumulator {
   readonly column = countColumn((slot) => this.#found[slot]! * 2 ** this.#levels[slot]!);
 }
 
-/** All of its bits depend on all of the value's. */
+/** Hashes a 64-bit value so that every bit of the result depends on all bits of the value. */
 function hashOf(low: number, high: number): number {
   let hash = Math.imul(low ^ (low >>> 16), 0x85ebca6b) ^ high;
   hash = Math.imul(hash ^ (hash >>> 15), 0x2c1b3c6d);

@@ -1,7 +1,13 @@
 /**
- * Finds the row with the smallest or the largest time of each slot. A slice is in order of time, so
- * only the first or last row of its runs is looked at. Rows with the same time are ordered by their
- * arrival if the kernel names one. Otherwise the first that is found stays.
+ * Finds the first or last row of each group by time, which is called its edge. states.ts uses it
+ * for min(time), max(time), min_by(x, time) and max_by(x, time). For each slot (the index of a
+ * group), it stores only the time and the location of the row. results/results.ts reads the other
+ * columns from there at the end.
+ *
+ * Rows come in runs that belong to one group each (accumulator.ts). In a slice, which has rows of
+ * one series in order of time, only the first or last row of a run is examined. Other vectors are
+ * searched. Rows with the same time are ordered by their arrival, the time at which they were
+ * written, if the query names such a column. Otherwise the first that is found stays.
  */
 
 import { grownInts } from '../../../base/collections/group-table.ts';
@@ -17,7 +23,7 @@ const [CANDIDATE, BEST] = [new Int32Array(2), new Int32Array(2)];
 export class EdgeRows implements Accumulator {
   timeLow: Int32Array = new Int32Array(0);
   timeHigh: Int32Array = new Int32Array(0);
-  /** The index of the row's source, or -1 before a row has come. */
+  /** The index of the row's tile or row group in `sources`, or -1 if the slot has no row yet. */
   source: Int32Array = new Int32Array(0);
   slice: Int32Array = new Int32Array(0);
   row: Int32Array = new Int32Array(0);
@@ -74,6 +80,7 @@ export class EdgeRows implements Accumulator {
     }
   }
 
+  /** Returns the earliest or latest row at these positions, whose times are in any order. */
   #search(from: number, until: number): number {
     const { order } = this.#rows!;
     const { ints, base } = this.#cells;
@@ -91,6 +98,7 @@ export class EdgeRows implements Accumulator {
     return (best >> 1) - base;
   }
 
+  /** Makes a row of the current vector the slot's edge, unless the slot has a better one. */
   #add(slot: number, row: number): void {
     const rows = this.#rows!;
     const { lo: low, hi: high } = this.#times.seek(row);
@@ -107,7 +115,10 @@ export class EdgeRows implements Accumulator {
     this.row[slot] = row;
   }
 
-  /** Whether one of the current rows takes precedence over the row of its time at `at` in `others`. */
+  /**
+   * Whether a row of the current vector replaces one with the same time, whose arrival is at index
+   * `at` of `others`.
+   */
   #winsTie(row: number, others: Int32Array, at: number): boolean {
     this.#copyArrival(row, CANDIDATE, 0);
     const sign = compareArrivals(CANDIDATE, 0, others, at);
@@ -121,7 +132,10 @@ export class EdgeRows implements Accumulator {
     to[2 * at + 1] = isNull ? 0 : cells.ints[2 * (cells.base + row) + 1]!;
   }
 
-  /** Returns where the rows were found. The values of their columns are sent beside it. */
+  /**
+   * Returns the time of each slot's row, and the position of its source in the scan, for merging.
+   * The caller sends the values of the row's columns separately.
+   */
   shared(slots: number) {
     const place = Int32Array.from(this.source.subarray(0, slots), (index) =>
       index < 0 ? -1 : this.sources[index]!.place,

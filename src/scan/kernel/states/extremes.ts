@@ -1,6 +1,10 @@
 /**
- * Finds the smallest and largest values. NaN is above all numbers. Of equal values the first stays,
- * because 0 and -0 are equal and are written differently.
+ * Computes min() and max() of doubles, bigints and timestamps, as accumulators (accumulator.ts)
+ * that aggregate-states.ts creates. They keep the best value so far for each slot, which is the
+ * index of a group.
+ *
+ * NaN is above all numbers. Of equal values the first is kept, which matters because 0 and -0 are
+ * equal but are printed differently.
  */
 
 import type { ColumnView, RowRange } from '../rows/column-view.ts';
@@ -9,7 +13,7 @@ import { ColumnAccumulator, type Runs } from './accumulator.ts';
 
 type DoubleExtremeState = {
   readonly values: Float64Array;
-  /** A slot is 1 once a value has come. */
+  /** Is 1 for each slot that has had a value. The result of the others is NULL. */
   readonly seen: Int32Array;
 };
 
@@ -54,7 +58,7 @@ export class DoubleExtremes extends ColumnAccumulator<DoubleExtremeState> {
       const x = doubles[(base + at) | 0]!;
       const best = values[slot]!;
       const isBetter = isLargest ? x > best || Number.isNaN(x) : x < best || Number.isNaN(best);
-      // A value other than 0 shows that the slot has been seen.
+      // An unseen slot holds 0, so `seen` has to be read only if the best value is 0.
       if (!isBetter && (best !== 0 || seen[slot] === 1)) continue;
       values[slot] = x;
       seen[slot] = 1;
@@ -74,6 +78,7 @@ export class DoubleExtremes extends ColumnAccumulator<DoubleExtremeState> {
   }
 }
 
+/** The rows [row, until) that remain to be compared with the best value so far. */
 interface Rest {
   readonly base: number;
   readonly valid: Uint8Array | undefined;

@@ -1,12 +1,15 @@
 /**
- * Adds up 64-bit integers exactly. A sum consists of three parts, which are kept as doubles:
+ * Computes sum() of bigints exactly, as an accumulator (accumulator.ts) that aggregate-states.ts
+ * creates. BigInt arithmetic is slow, so the sum of each slot (the index of a group) is kept in
+ * three doubles:
  *
- *   sum = top · 2^64 + middle · 2^32 + low
+ *     sum = top · 2^64 + middle · 2^32 + low
  *
- * The halves of the values are added to `low` and `middle`. A value of 32 bits goes to `low` alone,
- * so that a large grouping touches little memory. Carries are moved on before the parts could
- * become inexact, and before they are read. Then 0 <= low, middle < 2^32, and top has the sign.
- * Only the final sum has to fit 64 bits, and not those on the way.
+ * The low and high 32 bits of each value, its halves, are added to `low` and `middle`. A small
+ * value changes only `low`, so that a query with many groups touches little memory. Carries are
+ * propagated before a part could become inexact, and before the parts are read. Then 0 <= low,
+ * middle < 2^32, and `top` has the sign. Only the final sum has to fit 64 bits, and not the
+ * intermediate ones.
  */
 
 import type { ScanColumn } from '../../../engine/api.ts';
@@ -22,12 +25,17 @@ const SIGN = 2 ** 31;
 const PART_MAX = 2 ** 52;
 
 type IntegerSumState = Readonly<Record<'low' | 'middle' | 'top', Float64Array>> & {
-  /** A slot is 1 once a value has come. For positive ones, only the next carry may set it. */
+  /**
+   * Is 1 for each slot that has had a value. addRows() does not set it for small positive values:
+   * they leave `low` non-zero, from which the next #carry() sets it.
+   */
   readonly seen: Int32Array;
 };
 
 export class IntegerSums extends ColumnAccumulator<IntegerSumState> implements ResultColumn {
-  /** A bound on what addRows() has added to any slot since the last carries. */
+  /**
+   * An upper bound on what addRows() has added to any slot since it last propagated all carries.
+   */
   #unchecked = 0;
 
   constructor(view: ColumnView) {
@@ -45,6 +53,11 @@ export class IntegerSums extends ColumnAccumulator<IntegerSumState> implements R
     }
   }
 
+  /**
+   * Adds the low half of each value as a signed integer, which is all that a positive value of up
+   * to 31 bits needs. If there is any other value, the sign of `signs` or `bits` shows it, and
+   * #addRest() makes a second pass.
+   */
   addRows(slots: Int32Array, rows: RowRange): void {
     const { ints, base, valid, isAbsent } = this.view;
     if (isAbsent) return;
@@ -123,6 +136,7 @@ export class IntegerSums extends ColumnAccumulator<IntegerSumState> implements R
     const { low, middle, top, seen } = this.state;
     for (let slot = from, row = 0; slot < until; slot++, row++) {
       this.#carry(slot);
+      // The sum fits 64 bits if `top` is only the sign extension of `middle`.
       if (top[slot] !== (middle[slot]! >= SIGN ? -1 : 0))
         throw new RangeError('bigint addition overflow');
       cells32[2 * row] = low[slot]!;

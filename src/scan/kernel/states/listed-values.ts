@@ -1,7 +1,11 @@
 /**
- * Finds exact percentiles of doubles by keeping all values, and selecting among those of each slot.
- * That is several times faster than filling a sketch for each of hundreds of groups. The values are
- * never sent to another thread, so it serves only kernels that read all their rows in one.
+ * Computes exact percentiles of doubles, as an accumulator (accumulator.ts) that
+ * aggregate-states.ts creates if the planner has set `isExact`. It keeps all values of each slot
+ * (the index of a group) in a list, and finds a percentile by quickselect. That is several times
+ * faster than filling the histograms of percentiles.ts for hundreds of groups.
+ *
+ * The lists cannot be cleared, sent or merged, so one thread must read all rows of a group and keep
+ * all its groups until the end.
  */
 import { assert } from '../../../base/assert.ts';
 import { grownInts } from '../../../base/collections/group-table.ts';
@@ -22,7 +26,10 @@ export class ListedValues implements MergingAccumulator {
   readonly #lists: Float64Array[] = [];
   #sizes = NO_INTS;
   #nans = NO_INTS;
-  /** The rank that was selected last in each slot, which has divided its values. */
+  /**
+   * The rank that was selected last in each slot. The list is partitioned around it, so a further
+   * percentile has to search only one side.
+   */
   readonly #selected = new Map<number, number>();
 
   constructor(view: ColumnView) {
@@ -95,7 +102,10 @@ function inOneBlock(): never {
 /** After this many partitions the rest is sorted, which bounds the time for any order of values. */
 const PARTITIONS_MAX = 48;
 
-/** Returns the value of this rank among the first `size`, which it reorders (Hoare's quickselect). */
+/**
+ * Returns the value that index `rank` would have if the first `size` values were sorted. It
+ * reorders them (Hoare's quickselect).
+ */
 export function select(values: Float64Array, size: number, rank: number): number {
   let [first, last] = [0, size - 1];
   for (let round = 0; first < last && round < PARTITIONS_MAX; round++) {
@@ -118,7 +128,10 @@ export function select(values: Float64Array, size: number, rank: number): number
 
 const SAMPLE = new Float64Array(32);
 
-/** Takes a value from a sample that lies a little nearer to the middle than the rank does. */
+/**
+ * Chooses a pivot from a sorted sample, a little nearer to the median than the requested rank. The
+ * rank then most likely falls into the smaller part, so most values are discarded at once.
+ */
 function pivotOf(values: Float64Array, first: number, last: number, rank: number): number {
   const step = (last - first) / SAMPLE.length;
   if (step < 8) return values[(first + last) >> 1]!;

@@ -1,10 +1,12 @@
 /**
- * The accumulators of statistical moments.
+ * Computes statistical aggregates, as accumulators (accumulator.ts) that aggregate-states.ts
+ * creates. Rows come in runs that each belong to one slot, the index of a group.
  *
- * Moments computes statistics of two columns, such as their correlation, in one pass over the rows
- * that have both values. Means and deviations follow Welford's recurrence, as in SQL. That divides
- * for each row, so a long run is added up instead, as distances from its first row. The variance of
- * a column is its covariance with itself.
+ * Moments computes the covariance, correlation and regression of two columns, in one pass over the
+ * rows that have both values. It also computes the variance and standard deviation, because the
+ * variance of a column is its covariance with itself. Short runs update the means and squared
+ * deviations by Welford's recurrence, as SQL does. That needs a division for each row, so a long
+ * run is instead summed as distances from its first row, and then merged into the slot.
  *
  * HigherMoments computes the skewness and the kurtosis of one column.
  */
@@ -32,8 +34,9 @@ type MomentState = {
   readonly products: Float64Array;
 };
 
-/** The state of one run, as that of a slot. */
+/** Scratch space for the state of one long run, in the form of a state with a single slot. */
 const RUN: MomentState = stateOf(new Float64Array(6));
+/** Runs with at least this many rows are summed and merged, instead of added row by row. */
 const SUMMED_ROWS_MIN = 32;
 
 function stateOf(cells: Float64Array): MomentState {
@@ -65,7 +68,7 @@ export class Moments extends ColumnAccumulator<MomentState> {
     }
   }
 
-  /** Like #addSummed(), for a column beside itself. */
+  /** Like #addSummed(), but faster if both inputs are the same column, as for a variance. */
   #addAlone(slot: number, from: number, until: number): void {
     const { doubles, base, valid } = this.view;
     let row = from;
@@ -88,6 +91,7 @@ export class Moments extends ColumnAccumulator<MomentState> {
     this.#mergeOne(slot, RUN, 0);
   }
 
+  /** Computes the state of a long run from the distances to its first row, and merges it. */
   #addSummed(slot: number, from: number, until: number): void {
     const { doubles: ys, base: baseY, valid: validY = ALL_VALID } = this.view;
     const { doubles: xs, base: baseX, valid: validX = ALL_VALID } = this.#x;
@@ -121,6 +125,7 @@ export class Moments extends ColumnAccumulator<MomentState> {
     this.#mergeOne(slot, RUN, 0);
   }
 
+  /** Adds a short run by Welford's recurrence. */
   #add(slot: number, from: number, until: number): void {
     const { doubles: ys, base: baseY, valid: validY } = this.view;
     const { doubles: xs, base: baseX, valid: validX } = this.#x;

@@ -1,6 +1,10 @@
 /**
- * Finds percentiles: the value of rank floor(p·n) among n values, counted from zero, as SQL does.
- * It is exact while a slot has few different values, and otherwise near to it (value-counts.ts).
+ * Computes approx_percentile(), as an accumulator (accumulator.ts) that aggregate-states.ts
+ * creates. The result is the value of rank floor(p·n) among n values, counted from zero, as in SQL.
+ *
+ * Each slot (the index of a group) has a histogram of its values (value-counts.ts). The result is
+ * exact while a slot has at most VALUES_EXACT_MAX distinct values. Beyond that, the histogram
+ * merges neighbouring values, and the result is approximate.
  */
 import { assertDefined } from '../../../base/assert.ts';
 import type { ResultColumn } from '../results/results.ts';
@@ -8,9 +12,9 @@ import type { ColumnView } from '../rows/column-view.ts';
 import type { MergingAccumulator, Runs } from './accumulator.ts';
 import { type CountedValues, isStored, ValueCounts } from './value-counts.ts';
 
-/** It is added to p, so that a rank that is whole but for its last digit counts as whole. */
+/** Added to p, so that a rounding error cannot put p·n just below a whole number. */
 const RANK_SHIFT = 1e-10;
-/** A result block is complete once the tables have more buckets than this, of 16 bytes each. */
+/** With more buckets than this in all histograms, of 16 bytes each, the state counts as large. */
 const BUCKETS_MAX = 2 ** 21;
 const INTEGER_MAX = 2n ** 63n - 1n;
 
@@ -18,7 +22,7 @@ export class Percentiles implements MergingAccumulator {
   readonly #view: ColumnView;
   readonly #type: 'double' | 'integer';
   readonly #values: ValueCounts;
-  /** The values of the slots that were written last, for the next column that is made of them. */
+  /** The sorted histograms of the slots that were written last, for further percentiles of them. */
   #written: (CountedValues & { readonly from: number; readonly until: number }) | undefined;
 
   constructor(view: ColumnView, type: 'double' | 'integer') {
@@ -89,6 +93,10 @@ export class Percentiles implements MergingAccumulator {
     return this.#written;
   }
 
+  /**
+   * Writes one value of a histogram to row `to` of `out`. A histogram of integers that has merged
+   * values holds doubles, which are converted back.
+   */
   #put(
     { cells, dropped }: CountedValues,
     { row, place: index }: { readonly row: number; readonly place: number },

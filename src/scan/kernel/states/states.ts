@@ -1,4 +1,11 @@
-/** Holds the states of a kernel's aggregates, and adds rows to them. */
+/**
+ * Updates all aggregates of a GROUP BY that runs without SQL, for kernel-run.ts and vector-run.ts.
+ * They find the slot of each row, which is the index of its group, and pass the rows here one
+ * vector (up to 1,024 rows) at a time.
+ *
+ * This class forwards each call to the accumulators that hold the aggregates' states: those of
+ * aggregate-states.ts, and those that find the first or last row of each group (edge-rows.ts).
+ */
 
 import {
   arrivalIn,
@@ -34,12 +41,15 @@ export class States {
     this.accumulators = [...this.#states.accumulators, ...this.#edges.values()];
   }
 
-  /** Whether the states should be read and cleared, although few slots are in use. */
+  /**
+   * Whether the states hold so much memory that their results should be taken, even if few slots
+   * are in use.
+   */
   get areLarge(): boolean {
     return this.accumulators.some(({ isLarge }) => isLarge === true);
   }
 
-  /** Whether rows may come with a slot each. */
+  /** Whether all accumulators accept a slot for each row, instead of runs of rows with one slot. */
   get takeRows(): boolean {
     return this.accumulators.every(({ addRows }) => addRows !== undefined);
   }
@@ -52,7 +62,10 @@ export class States {
     for (const accumulator of this.accumulators) accumulator.clear(slots);
   }
 
-  /** With `slots`, which has one for each position, the runs are ignored. */
+  /**
+   * Adds the selected rows of a vector. Their groups are given by `slots`, with an element for each
+   * position in the selection, or else by `runs`.
+   */
   add(rows: VectorRows, runs: Runs, slots?: Int32Array): void {
     for (const view of this.#states.views.values()) view.bind(rows);
     for (const accumulator of this.accumulators) {

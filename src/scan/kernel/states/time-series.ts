@@ -1,12 +1,14 @@
 /**
- * Computes create_time_series(time, x): the points of each slot in order of time, without the rows
- * where x is NULL.
+ * Computes create_time_series(time, x), as an accumulator (accumulator.ts) that aggregate-states.ts
+ * creates. The result for each slot (the index of a group) is a list of its points in order of
+ * time, without the rows where x is NULL.
  *
- *   run     the location of contiguous points of one slot, stored as rows of a slice do
- *   result  the runs of a slot, copied into its list by their first times, and put in order where
- *           they overlap, as in a group of several series
+ * Points are not copied while rows are added. They stay in the memory of their tile, where they are
+ * stored as slices of up to 1,024 rows of one series. The state is only a list of runs, each of
+ * which records where some consecutive points of one slot are.
  *
- * Points stay in the memory of their tile until the result is written.
+ * To write a result, the runs of the slot are sorted by their first times and copied. The points
+ * themselves are sorted only if the runs overlap, as in a group of several series.
  */
 
 import { assertDefined } from '../../../base/assert.ts';
@@ -17,13 +19,18 @@ import type { ColumnView } from '../rows/column-view.ts';
 import { IN_PLACE, type VectorRows } from '../rows/open-tile.ts';
 import type { MergingAccumulator, Runs } from './accumulator.ts';
 
-/** The integers of a run. `times` and `encoding` describe its chunk, in which it starts at `row`. */
+/**
+ * The offsets of a run's fields in #runs. `memory` is an index into #memories. `times` and
+ * `encoding` describe the stored times (ChunkTimes), among which the run starts at `row`. `value`
+ * is the offset of its first value, and `points` is its length.
+ */
 const RUN = { slot: 0, memory: 1, times: 2, encoding: 3, row: 4, value: 5, points: 6 } as const;
 const RUN_INTS = 7;
 const RUNS_MIN = 256;
 /** SQL gets about this many points at a time, 2 MB, or else a single longer series. */
 const CALL_POINTS_MAX = 131_072;
 
+/** The state that is sent for merging, with copies of the points. */
 type PointsState = {
   /** The slot and the number of points of each run. */
   readonly slots: Int32Array;
@@ -40,7 +47,7 @@ export class TimeSeries implements MergingAccumulator {
   /** The runs of each slot, which are found when the first result is written. */
   #bySlot: readonly (readonly number[])[] | undefined;
   readonly #view: ColumnView;
-  /** The number of the array that holds the current slice. */
+  /** The index in #memories of the array that holds the current slice. */
   #memory = 0;
   readonly #times = new ChunkTimes();
   #order: Int32Array = IN_PLACE;
@@ -57,7 +64,9 @@ export class TimeSeries implements MergingAccumulator {
     this.#bySlot = undefined;
   }
 
-  /** The times and columns of a slice lie in one slab. */
+  /**
+   * Notes the slab, the buffer of shared memory, that holds both the slice's times and its values.
+   */
   bind({ source, slice, order }: VectorRows): void {
     this.#order = order;
     const reader = assertDefined(source.reader, 'the tile of a time series');
@@ -218,7 +227,7 @@ export class TimeSeries implements MergingAccumulator {
   }
 }
 
-/** Throws a RangeError when two points have the same time. */
+/** Sorts points by time, in place. Throws a RangeError if two have the same time. */
 function putInOrder(times: Int32Array, values: Int32Array): void {
   if (isInOrder(times)) return;
   const [oldTimes, oldValues] = [times.slice(), values.slice()];

@@ -1,5 +1,7 @@
 /**
- * Counts how often each value occurs in each slot. Values are 64-bit cells, given as halves.
+ * Keeps a histogram for each group of a GROUP BY, from which percentiles.ts computes percentiles.
+ * It counts how often each value occurs in each slot, which is the index of a group. A value is a
+ * double or a bigint, and is handled as a cell of 64 bits with a low and a high half.
  *
  *     slot 0 ─► 8 buckets    (7: 20 times)  free  (9: 4 times)  free …
  *     slot 1 ─► 8 buckets    …
@@ -18,13 +20,19 @@ import { VALUES_EXACT_MAX } from '../../../operators/api.ts';
 import { grownDoubles } from './accumulator.ts';
 
 /**
- * A table is made coarser when it has more values than this, and before it is read. The result is
- * the same as if it never had more than VALUES_EXACT_MAX.
+ * While rows are added, a table is coarsened only at this many values, so that it happens less
+ * often. It is coarsened again before it is read, so the result is the same as if it never had more
+ * than VALUES_EXACT_MAX.
  */
 const VALUES_HELD_MAX = 2 * VALUES_EXACT_MAX;
-/** Of the 52 bits of a fraction 7 are always kept, so that a value is wrong by less than 0.8 %. */
+/**
+ * At least 7 of the 52 bits of a double's fraction are kept, so a value is off by less than 0.8 %.
+ */
 const BITS_DROPPED_MAX = 45;
-/** Nothing is dropped, and integers are integers. They are doubles as soon as bits are dropped. */
+/**
+ * The value of `dropped` for a slot that has never been coarsened. Only such a slot holds bigints
+ * as integers. Coarsening converts them to doubles.
+ */
 const STORED = -1;
 const BUCKETS_MIN = 8;
 const LIMB = 2 ** 32;
@@ -37,7 +45,7 @@ export interface CountedCells {
   readonly valid: Uint8Array | undefined;
 }
 
-/** The values of slots, one slot after the other. */
+/** The histograms of several slots, one after the other. Each value has two halves in `cells`. */
 export type CountedValues = {
   /** How many values each slot has. */
   readonly sizes: Int32Array;
@@ -55,7 +63,7 @@ const SMALL_MAX = 256;
 const SMALL_COUNTS = new Int32Array(SMALL_MAX);
 const SMALL_DOUBLES = new Int32Array(Float64Array.from(SMALL_COUNTS, (_, at) => at).buffer);
 const SMALL_INTEGERS = Int32Array.from({ length: 2 * SMALL_MAX }, (_, at) => (at & 1 ? 0 : at / 2));
-/** With fewer rows it does not pay to look at all of these counts. */
+/** With fewer rows, going through all SMALL_MAX counts afterwards costs more than it saves. */
 const SMALL_ROWS_MIN = 256;
 
 /** Integers as doubles, for the rows that are being added. */
@@ -67,7 +75,7 @@ export class ValueCounts {
   /** The buckets of all tables, each with two halves. A bucket is free if its count is 0. */
   #cells: Int32Array = new Int32Array(2 * BUCKETS_MIN);
   #counts: Float64Array = new Float64Array(BUCKETS_MIN);
-  /** The first bucket is the table of all slots without values, and stays free. */
+  /** The number of allocated buckets. Bucket 0 stays free, and is the table of every empty slot. */
   #bucketsUsed = 1;
   /** Free lists of unused tables: their first buckets, by table size. */
   readonly #unused = new Map<number, number[]>();
@@ -75,6 +83,7 @@ export class ValueCounts {
   #first: Int32Array = new Int32Array(0);
   #buckets: Int32Array = new Int32Array(0);
   #taken: Int32Array = new Int32Array(0);
+  /** For each slot, how many low bits of its values are ignored, or STORED. */
   #dropped: Int32Array = new Int32Array(0);
 
   constructor(type: 'double' | 'integer') {
@@ -127,7 +136,10 @@ export class ValueCounts {
     return end;
   }
 
-  /** Counts rows until the table of the slot is replaced. Returns the row at which to continue. */
+  /**
+   * Counts rows until a new value finds the table full. It then makes space, and returns the row at
+   * which the caller must continue, because the table may have moved or been coarsened.
+   */
   #addKnown(slot: number, column: CountedCells, from: number, until: number): number {
     const { ints, base, valid } = column;
     const cells = this.#cells;
@@ -198,12 +210,15 @@ export class ValueCounts {
     return { sizes, dropped: this.#dropped.slice(from, until), cells, counts };
   }
 
-  /** Returns a value as the slot has it now: an integer may have to become a double. */
+  /**
+   * Converts a value to the slot's representation: an integer becomes a double if it is coarsened.
+   */
   #comparable(slot: number, low: number, high: number, isAsStored: boolean) {
     const isConverted = this.#isInteger && isAsStored && !this.#hasIntegers(slot);
     return isConverted ? asDouble(low, high) : ([low, high] as const);
   }
 
+  /** Whether the slot's cells are 64-bit integers, and not doubles. */
   #hasIntegers(slot: number): boolean {
     return this.#isInteger && this.#dropped[slot] === STORED;
   }
@@ -357,11 +372,15 @@ function keepNearest(cells: Int32Array, bucket: number, low: number, high: numbe
   cells[bucket * 2 + 1] = high;
 }
 
-/** Returns how many bits have to be dropped until VALUES_EXACT_MAX values are left. */
+/**
+ * Returns the fewest low bits to drop so that at most VALUES_EXACT_MAX distinct values are left,
+ * but no more than BITS_DROPPED_MAX.
+ */
 function bitsToDrop(cells: Int32Array): number {
   const sorted = new BigUint64Array(cells.buffer).sort();
   const halves = new Int32Array(sorted.buffer);
-  // How many neighbours differ in a bit, but in none above it.
+  // Counts adjacent values by the highest bit in which they differ. Each such pair is one more
+  // distinct value as long as that bit is kept.
   const differing = new Int32Array(64);
   for (let at = 2; at < halves.length; at += 2) {
     const high = halves[at + 1]! ^ halves[at - 1]!;
@@ -383,7 +402,9 @@ function asDouble(low: number, high: number): readonly [low: number, high: numbe
   return [SCRATCH_INTS[0]!, SCRATCH_INTS[1]!];
 }
 
-/** Counts small whole numbers up to the first other value. Returns the row of this one. */
+/**
+ * Counts whole numbers below SMALL_MAX in SMALL_COUNTS. Returns the first row with another value.
+ */
 function countDoubles({ doubles, base, valid }: CountedCells, from: number, until: number): number {
   for (let row = from; row < until; row++) {
     if (valid !== undefined && valid[row] === 0) continue;

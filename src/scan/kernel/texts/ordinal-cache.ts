@@ -1,11 +1,16 @@
 /**
- * Keeps the global ordinals of string columns across the statements of one thread.
+ * Caches the ordinals of string columns across the statements of one query worker, so that repeated
+ * queries need not hash the same strings again. text-ordinals.ts reads and fills it.
+ *
+ * Each tile or row group stores a string as a code, an index into its own dictionary. An ordinal is
+ * an integer that identifies the string across all of them. For each column, the cache holds the
+ * table of strings, and a mapping from the codes of each dictionary to ordinals:
  *
  *     tile 1   code 0 ─┐  code 1 ─────┐
  *     tile 2   code 7 ─┴► 1 "/cart"   └► 2 "/search"
  *
- * Dictionaries only grow, so a mapping is never stale. The strings of tiles that have gone remain
- * until their whole column is evicted.
+ * Dictionaries only grow, so a mapping is never stale. The strings of tiles that no longer exist
+ * remain until their whole column is evicted.
  */
 
 import { LRUCache } from 'lru-cache';
@@ -18,12 +23,13 @@ import { TextTable } from './text-table.ts';
 
 const COUNTS = new CacheCounts('ordinal_cache');
 const COLUMNS_MAX = 64;
-/** The mapping of a dictionary that has grown gets room for further codes. */
+/** When a dictionary outgrows its mapping, the new mapping is this many times its size. */
 const GROWTH = 1.25;
 
 /** The ordinals of a column's strings, or of the results of some functions on them. */
 export class ColumnOrdinals {
   readonly table = new TextTable();
+  /** The mappings by dictionary. Those of dictionaries that have an `id` are in #byId instead. */
   readonly #mappings = new WeakMap<ScanDictionary, Int32Array>();
   readonly #byId = new Map<number, Int32Array>();
   readonly #hashes = new WeakMap<Int32Array, Uint8Array>();
@@ -34,7 +40,10 @@ export class ColumnOrdinals {
     return this.table.bytes + this.#mappedBytes;
   }
 
-  /** Returns, for each code below `size`, one more than its ordinal, or 0 if that is unknown. */
+  /**
+   * Returns the mapping of a dictionary, which the caller fills. It has an element for each code
+   * below `size`: the ordinal plus 1, or 0 if the code has not been translated yet.
+   */
   mappingOf(dictionary: SourceDictionary, size: number): Int32Array {
     const { id } = dictionary;
     const old = id === undefined ? this.#mappings.get(dictionary) : this.#byId.get(id);
@@ -46,7 +55,10 @@ export class ColumnOrdinals {
     return mapping;
   }
 
-  /** Returns room for one byte of the hash of each code in a mapping. It is 0 where not known. */
+  /**
+   * Returns an array beside a mapping, in which the caller caches one byte of the hash of each
+   * code's string. It is 0 where that has not been computed.
+   */
   hashesOf(mapping: Int32Array): Uint8Array {
     let hashes = this.#hashes.get(mapping);
     if (hashes === undefined) {
@@ -73,14 +85,20 @@ export class OrdinalCache {
     return sumOf([...this.#columns.values()], ({ bytes }) => bytes);
   }
 
-  /** A statement may use the result until it ends, even after an eviction. */
+  /**
+   * Returns the ordinals of the column with this name, which are empty if it is not cached. A
+   * statement may use them until it ends, even after an eviction.
+   */
   of(name: string): ColumnOrdinals {
     const column = COUNTS.found(this.#columns.get(name)) ?? new ColumnOrdinals();
     this.#columns.set(name, column);
     return column;
   }
 
-  /** Columns grow while they are read, so this is to be called after each statement. */
+  /**
+   * Evicts columns until the cache is within its limit. Columns grow while they are read, so this
+   * must be called after each statement.
+   */
   trim(): void {
     while (this.bytes > this.#bytesMax) this.#columns.pop();
   }

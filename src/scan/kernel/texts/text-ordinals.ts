@@ -1,6 +1,12 @@
 /**
- * Translates the codes of a string column, which differ between tiles and row groups, into ordinals
- * that hold for the whole scan. A code is translated when a row first has it.
+ * Lets GROUP BY, distinct counts and filters treat strings as small integers. Each tile or row
+ * group stores a string as a code, an index into its own dictionary, so codes from different
+ * sources cannot be compared. This file translates them into ordinals, which are equal for equal
+ * strings throughout a scan. Ordinal 0 is NULL.
+ *
+ * A code is translated when a row first has it, by looking its string up in a TextTable. The result
+ * is kept in a mapping (ordinal-cache.ts), so each further row costs one array lookup. The ordinals
+ * can also be those of a function's results, as for `GROUP BY url_extract_host(url)`.
  */
 import { sumOf } from '../../../base/numbers/arithmetic.ts';
 import type { Operand, TextFunction } from '../../../operators/api.ts';
@@ -10,20 +16,30 @@ import { NO_DICTIONARY, NO_INTS } from '../rows/vector.ts';
 import { ColumnOrdinals } from './ordinal-cache.ts';
 import type { TextTable } from './text-table.ts';
 
-/** Filters add strings only to a table below this size, because nothing bounds their number. */
+/**
+ * Filters stop adding strings to a table of this size, because nothing else limits how many
+ * different strings they see.
+ */
 const FILTERED_BYTES_MAX = 1024 * 1024;
-/** With more codes than this for each row that is read, a mapping costs more than it saves. */
+/**
+ * A dictionary gets no mapping if it has more than this many codes for each row that is read,
+ * because allocating the mapping would cost more than it saves.
+ */
 const CODES_PER_ROW_MAX = 256;
 
-/** Some strings of a table. The ordinals may include that of NULL. */
+/** A set of strings, given by their ordinals in `table`. It may include 0, the ordinal of NULL. */
 export interface TextSet {
   readonly table: TextTable;
   readonly ordinals: Int32Array;
 }
 
+/** Translates the codes of one column, after applying any functions to their strings. */
 export class TextOrdinals {
   readonly table: TextTable;
-  /** The mapping of the bound dictionary, as ColumnOrdinals defines it. It may be empty. */
+  /**
+   * For each code of the bound dictionary, its ordinal plus 1, or 0 if it has not been translated.
+   * It is empty if the dictionary is too large to be worth a mapping.
+   */
   mapping = NO_INTS;
   readonly #column: ColumnOrdinals;
   readonly #derived: DerivedTexts | undefined;
@@ -42,7 +58,8 @@ export class TextOrdinals {
     if (dictionary === this.#dictionary) return;
     this.#dictionary = dictionary;
     this.#hashes = undefined;
-    // Each snapshot has another reader, whereas the tile's own dictionary outlives the statement.
+    // The mapping is cached under an object that outlives the statement. For a tile, `dictionary`
+    // does not, because it belongs to the reader of one snapshot.
     const lasting = source.reader === undefined ? dictionary : source.dictionary;
     const { size } = dictionary;
     const rows = source.reader?.descriptor.statistics.rows ?? size;
@@ -62,7 +79,10 @@ export class TextOrdinals {
     return this.#hashes;
   }
 
-  /** Returns an odd byte that, unlike the ordinal, is the same for this string in every thread. */
+  /**
+   * Returns one byte of the string's hash, by which groups/row-share.ts divides rows among threads.
+   * Unlike the ordinal, it is the same in every thread. It is odd, so that 0 can mean unknown.
+   */
   hashOf(code: number): number {
     const known = this.hashesOfCodes;
     if (code >= known.length) return this.table.hashByteOf(this.ordinalOf(code)) | 1;
@@ -70,13 +90,16 @@ export class TextOrdinals {
     return known[code];
   }
 
-  /** Like ordinalOf(), but returns -1 instead of adding to a large table. */
+  /** Like ordinalOf(), but returns -1 for an untranslated code once the table is large. */
   cheapOrdinalOf(code: number): number {
     const known = (this.mapping[code] ?? 0) - 1;
     return known >= 0 || this.table.bytes > FILTERED_BYTES_MAX ? known : this.ordinalOf(code);
   }
 
-  /** Returns 1 for each of these ordinals whose string is in the set. Later ones are not in it. */
+  /**
+   * Returns an array, indexed by this column's ordinals, that has 1 for each string in the set. All
+   * strings of the set get ordinals here, so an ordinal beyond the array is not in the set.
+   */
   membersOf(set: TextSet): Uint8Array {
     this.#members ??= new Map();
     let members = this.#members.get(set);

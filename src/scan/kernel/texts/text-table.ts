@@ -1,6 +1,11 @@
 /**
- * Assigns ordinals to distinct strings, in order of first appearance. It stores and compares their
- * UTF-8, so a string is decoded only if it is part of a result. Ordinal 0 stands for NULL.
+ * Interns strings: assigns each distinct string an integer, its ordinal, from 1 on in order of
+ * first appearance. Ordinal 0 stands for NULL. Grouping and distinct counts use it to work on
+ * integers instead of strings (text-ordinals.ts), and the column cache to build its dictionaries.
+ *
+ * It is an open-addressing hash table over one buffer of UTF-8 bytes, so a string is decoded only
+ * when text() is called for it. To look a string up, it is first written after the last one in the
+ * buffer, as a candidate. It stays there only if it is new.
  */
 
 import { hash32Range } from '../../../base/bytes/hash.ts';
@@ -8,9 +13,12 @@ import type { Utf8Span } from '../../../base/bytes/utf8-span.ts';
 import { grownInts } from '../../../base/collections/group-table.ts';
 import type { ScanDictionary } from '../../../engine/api.ts';
 
-/** The first strings stay decoded, up to this offset. They include the frequent ones. */
+/**
+ * Decoded strings are cached if they start below this offset in the buffer. Frequent strings tend
+ * to appear early, so they are among them.
+ */
 const DECODED_BYTES_MAX = 64 * 1024;
-/** Fewer bytes than this are copied faster by a loop than by a call. */
+/** Up to this many bytes, a loop copies faster than a call. */
 const LOOP_BYTES_MAX = 32;
 const BUCKETS_MIN = 8;
 const NO_TEXTS = Buffer.alloc(0);
@@ -18,6 +26,7 @@ const NO_TEXTS = Buffer.alloc(0);
 export class TextTable implements ScanDictionary {
   /** The highest ordinal. */
   count = 0;
+  /** The UTF-8 of all strings, one after the other. */
   #heap: Buffer = NO_TEXTS;
   /** The offset at which each string ends and the next one begins, as an unsigned integer. */
   #ends: Int32Array = new Int32Array(BUCKETS_MIN / 2 + 1);
@@ -37,7 +46,9 @@ export class TextTable implements ScanDictionary {
     return this.#end(this.count);
   }
 
-  /** The bytes must be valid UTF-8. */
+  /**
+   * Returns the ordinal of a string, which is added if it is new. The bytes must be valid UTF-8.
+   */
   ofUtf8({ bytes, from, length }: Utf8Span): number {
     const start = this.#reserve(length);
     const heap = this.#heap;
@@ -46,7 +57,9 @@ export class TextTable implements ScanDictionary {
     return this.#intern(start, length);
   }
 
+  /** Like ofUtf8(), for a decoded string. */
   ofText(text: string): number {
+    // A UTF-16 code unit takes at most three bytes in UTF-8.
     const start = this.#reserve(3 * text.length);
     const heap = this.#heap;
     const looped = text.length > LOOP_BYTES_MAX ? 0 : text.length;
@@ -63,6 +76,7 @@ export class TextTable implements ScanDictionary {
     return this.#decoded[ordinal];
   }
 
+  /** Returns the bytes of a string. The next call reuses the returned object. */
   utf8(ordinal: number): Utf8Span {
     const span = this.#span;
     span.from = this.#end(ordinal - 1);
