@@ -1,4 +1,14 @@
-/** Public interface of query execution. */
+/**
+ * The public interface of query execution, which turns the text of a query into pages of results.
+ * Start with service/query-engine.ts.
+ *
+ *     prepare/   plans a statement, takes its snapshot and chooses its physical plan
+ *     run/       runs a physical plan in a thread, and manages the query workers
+ *     service/   connects the two: queueing, retries, tokens and errors
+ *     threads/   runs small queries in the threads that serve client connections
+ *
+ * It also exports what higher layers need from neighbouring directories, such as result encodings.
+ */
 
 export { ScannedTable } from '../physical/scanned-table.ts';
 export { CHANGE_ACTIONS } from '../resolve/analyse-allowed.ts';

@@ -1,4 +1,11 @@
-/** Splits aggregates into two phases. */
+/**
+ * Rewrites aggregate calls for two-phase aggregation. The first phase computes *partial* aggregates
+ * over subsets of each group's rows, and the second phase, in SQL, combines them into the results.
+ *
+ * It has two users. In divided-grouping.ts the first phase is a kernel, a loop that filters and
+ * aggregates the rows of a scan without DuckDB. In subplans/ it is SQL that several workers run,
+ * each on some of the rows.
+ */
 import { noOtherFields } from '../../base/fast-paths.ts';
 import { literal } from '../analyse/build.ts';
 import { keyWithArrival, splitKey } from '../analyse/relations/arrival-order.ts';
@@ -20,12 +27,14 @@ export const IGNORING_DUPLICATES: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Splits aggregates into partial aggregates and the final aggregates that combine them:
+ * Splits the calls of one grouping into partial aggregates and the final aggregates that combine
+ * them:
  *
- *     count(x)           sum of the counts, or 0
- *     avg(x)             sum of the sums / sum of the counts
- *     max_by(x, time)    x at the latest of the latest times, and of their arrivals
- *     count(DISTINCT d)  the same, if d has one value in each small group
+ *     the call           is computed from the partial groups as
+ *     count(x)           the sum of the counts, or 0
+ *     avg(x)             the sum of the sums / the sum of the counts
+ *     max_by(x, time)    the x of the partial group with the latest time
+ *     count(DISTINCT d)  count(DISTINCT d), where d is a key of the partial groups
  *
  * Percentiles, standard deviations and the like are not supported, because they cannot be combined
  * from partial results.
@@ -40,6 +49,7 @@ export class AggregateDivider {
   readonly #newColumn: NewColumn;
 
   constructor(options: {
+    /** Rewrites an expression over rows into one over the keys of the partial groups. */
     readonly groups: Pick<GroupReader, 'read'>;
     /** Whether a kernel can evaluate the condition for each row. */
     readonly isOfKernel: (condition: Expression) => boolean;
@@ -50,7 +60,10 @@ export class AggregateDivider {
     this.#newColumn = options.newColumn;
   }
 
-  /** Returns how the call's result is computed from the final aggregates. */
+  /**
+   * Adds the call's aggregates to `within` and `above`, and returns the expression that computes
+   * its result from the final ones. Returns undefined if the call cannot be split.
+   */
   divide(call: AggregateCall): ComputedColumn | undefined {
     const { column, orderBy, ...others } = call;
     // Both ways of dividing a call read these fields.
@@ -68,12 +81,14 @@ export class AggregateDivider {
   }
 
   /**
-   * Runs the call unsplit in the final phase, if its inputs are constant within a partial group.
+   * Moves the whole call into the final phase. That is correct if the call ignores duplicates, and
+   * its arguments and filter have one value in each partial group.
    */
   #whole(call: AggregateCall): Expression | undefined {
     if (!call.distinct && !IGNORING_DUPLICATES.has(call.overload.id)) return undefined;
     if (call.arguments.length === 0) return undefined;
-    // Kernels aggregate numbers themselves, but not strings or distinct values.
+    // A measure may become a key of the partial groups only if a kernel could not aggregate it: for
+    // DISTINCT, strings and booleans.
     const args = call.arguments.map((each) => {
       const isGrouped = call.distinct || /varchar|boolean/.test(each.type.kind);
       return this.#groups.read(each, isGrouped ? 'rows' : 'series');
@@ -86,6 +101,7 @@ export class AggregateDivider {
     return columnOf(column);
   }
 
+  /** Splits a call whose result can be combined from partial results. */
   #divided(call: AggregateCall): Expression | undefined {
     if (call.distinct) return undefined;
     const kind = KERNEL_AGGREGATES.get(call.overload.id);
@@ -116,6 +132,11 @@ export class AggregateDivider {
     }
   }
 
+  /**
+   * Splits min_by() or max_by() whose key is a timestamp. Each partial group also returns the time
+   * of the row that it chose, so that the final phase can choose among the groups. In append-only
+   * tables, the arrival time of the row breaks ties, and is returned as well.
+   */
   #edge(call: AggregateCall, extreme: 'min' | 'max'): Expression | undefined {
     const { name } = call.overload;
     const key = call.arguments[1]!;
@@ -134,7 +155,10 @@ export class AggregateDivider {
     return aggregateOf(name, args, this.#newColumn);
   }
 
-  /** Adds `calls` as partial aggregates, and combines their results with the aggregate `name`. */
+  /**
+   * Adds `calls` as partial aggregates, and combines their results with the aggregate `name`. A
+   * FILTER clause goes to the first phase if that can evaluate it, and otherwise to the second.
+   */
   #combined(
     name: string,
     { filter }: AggregateCall,

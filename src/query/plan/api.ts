@@ -1,6 +1,8 @@
 /**
- * The planner's public interface. The planner derives from an analysed query what must be read and
- * computed. It is pure.
+ * The public interface of the logical planner. From an analysed query, the planner derives which
+ * columns and rows each scan must read, and which parts can be computed without DuckDB. It reads no
+ * rows and does no I/O. Start with plan-query.ts. physical/ then decides how the plan runs on a
+ * snapshot.
  */
 
 export { BUCKET, withBandJoins } from './band-joins.ts';

@@ -1,5 +1,7 @@
 /**
- * Finds the predicates that may prune the right side of an ASOF join.
+ * Finds the predicates that scan-plan.ts may push down to the right side of an ASOF join, which
+ * matches each left row with the right row that is nearest in time. A predicate is a range or a
+ * list of values for one column, by which a scan skips rows (predicate.ts).
  *
  * Removing a right row can make another one the nearest, so most predicates must not be pushed to
  * that side. Two kinds are safe, because they change no match of a left row that is needed:
@@ -10,7 +12,11 @@
 import type { Expression } from '../analyse/typed.ts';
 import { conjunctsOf, type SimplePredicate } from './predicate.ts';
 
-/** `predicates` hold for the rows that are needed, and include those implied by equalities. */
+/**
+ * Returns the predicates for the right side. `predicates` are those that hold for the needed rows
+ * of the join, including the ones that its equalities imply. In each comparison of `condition`, the
+ * first operand belongs to the left side.
+ */
 export function candidatePredicates(
   condition: Expression,
   predicates: readonly SimplePredicate[],

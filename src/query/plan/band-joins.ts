@@ -1,12 +1,18 @@
 /**
- * Gives a join on a window of time an equality, so that its hash table does the work. Otherwise SQL
- * compares all pairs of rows with the same key. Time is divided into buckets as wide as the window:
+ * Speeds up joins on a window of time, such as `b.time BETWEEN a.time - 5m AND a.time`. A hash join
+ * can use only equalities, so DuckDB would compare all pairs of rows that have the same key.
+ *
+ * This rewrite adds an equality. It divides time into buckets as wide as the window, so a window
+ * overlaps at most two of them. The row that defines the window is repeated for both buckets, and
+ * the join also compares the buckets:
  *
  *     buckets     │   7   │   8   │   9   │
  *     window           ├───────┤                 its row is repeated, for buckets 7 and 8
  *     other rows     ·   ·   ·   ·   ·           each is in one bucket, so no pair comes twice
  *
- * The original condition stays. The same is done for the condition of a correlated sub-query.
+ * The original condition is still evaluated. The condition of a correlated sub-query is rewritten
+ * in the same way. time-bands.ts finds the windows, which it calls *bands*.
+ * physical/choose/choose-sql.ts calls this file, because the sizes of the scans must be known.
  */
 import { sumOf } from '../../base/numbers/arithmetic.ts';
 import { conjunction, literal } from '../analyse/build.ts';
@@ -21,6 +27,7 @@ import { conjunctsOf } from './predicate.ts';
 import { scansOf } from './scan-plan.ts';
 import { bandsOf, type TimeBand } from './time-bands.ts';
 
+/** An internal SQL function: `bucket(time, shift, width, nth)`, with lengths in microseconds. */
 export const [BUCKET] = scalars({
   'bucket(timestamp, bigint, bigint, bigint) -> bigint': {
     doc: 'The nth bucket after that of a shifted time. It counts microseconds, which cannot overflow.',
@@ -29,12 +36,19 @@ export const [BUCKET] = scalars({
     ),
   },
 });
-/** Both times and an end of the window are truncated to microseconds. */
+/**
+ * The window is widened by this many microseconds at each end, because three values are truncated
+ * to microseconds: both times, and the end of the window.
+ */
 const MARGIN = 3n;
 
-/** The estimated rows that SQL reads, by scan. Kernels have no entry. */
+/**
+ * The estimated number of rows that SQL reads from each scan. Scans that return aggregated groups
+ * instead of rows have no entry.
+ */
 type JoinSizes = ReadonlyMap<ScanId, number>;
 
+/** Returns the plan with buckets in all joins on a window of time, or the same plan. */
 export function withBandJoins(plan: QueryPlan, context: PlanContext, sizes: JoinSizes): QueryPlan {
   if (!context.fastPaths.allows('band_joins')) return plan;
   return rewritten(plan, (root, newColumn) => {
@@ -66,6 +80,7 @@ class Rewriter {
     const filter = mapInputs(relation, (input) =>
       this.rewrite(input, input === relation.input ? own : []),
     ) as typeof relation;
+    // In a correlated sub-query, the other time of the band comes from the enclosing query.
     const band = this.#bandsIn(own).find(({ column, origin }) => {
       const made = this.#madeIn(relation.input);
       return made.has(origin) && !made.has(column);
@@ -84,7 +99,9 @@ class Rewriter {
     const bands = this.#bandsIn([...outer, ...(condition ? conjunctsOf(condition) : [])]);
     if (bands.length === 0 || asof || lateral || type === 'full') return join;
     const [left, right] = [this.#rowsOf(join.left), this.#rowsOf(join.right)];
-    // The copy of a row would be returned, too, if its side is preserved.
+    // Choose the side whose rows are repeated. It must not be the preserved side of an outer join,
+    // because a copy without a match would appear in the result. An inner join repeats its smaller
+    // side.
     const side = type === 'right' || (type === 'inner' && left < right) ? 'left' : 'right';
     const own = this.#madeIn(join[side]);
     const others = this.#madeIn(join[side === 'left' ? 'right' : 'left']);
@@ -95,14 +112,20 @@ class Rewriter {
     return { ...join, [side]: repeated, condition: conjunction(all)! };
   }
 
-  /** An equality of two times is a band, too, but needs no buckets. */
+  /**
+   * Returns the bands that have both ends. An equality of two times is a band, too, but is left out
+   * because a hash join can use it as it is.
+   */
   #bandsIn(conditions: readonly Expression[]): readonly TimeBand[] {
     return bandsOf(conditions, this.#context).filter(
       ({ from, until }) => from !== undefined && until !== undefined && until - from > 1n,
     );
   }
 
-  /** `input` has the band's origin. */
+  /**
+   * Returns `input` with each row repeated for two buckets, and the equality of buckets to add to
+   * the condition. `input` must be the relation that produces the band's `origin` column.
+   */
   #bucketed(input: Relation, { column, origin, from, until }: TimeBand) {
     const shift = from! / 1000n - MARGIN;
     const width = until! / 1000n + MARGIN - shift;
@@ -126,6 +149,10 @@ class Rewriter {
     return sumOf(scansOf(relation), ({ scan }) => this.#sizes.get(scan) ?? 0);
   }
 
+  /**
+   * Returns the columns that the relation produces, including the results of its kernels. A kernel
+   * aggregates rows without SQL, and appears in the tree as a scan without columns.
+   */
   #madeIn(relation: Relation): ReadonlySet<number> {
     const made = columnsMadeIn(relation);
     const ids = new Set(scansOf(relation).map(({ scan }) => scan));

@@ -1,4 +1,9 @@
-/** Translates a range on the start of a bin into the range of the times in those bins. */
+/**
+ * Lets a condition on a time bin prune a scan. scan-plan.ts uses it to push a range on the computed
+ * column `bin(time, 1h)` down to the column `time`. Both ends are rounded up to the start of a bin:
+ *
+ *     10:30 <= bin(time, 1h) < 12:30     ──►     11:00 <= time < 13:00
+ */
 import { larger } from '../../base/numbers/arithmetic.ts';
 import { binCeiling, MONTH_MAX } from '../../base/time/bins.ts';
 import { binnedColumn } from '../analyse/api.ts';
@@ -7,7 +12,7 @@ import { fold } from './fold.ts';
 import type { PlanContext } from './plan-context.ts';
 import type { SimplePredicate } from './predicate.ts';
 
-/** Returns the predicates on the relation's input that follow from those on its own bins. */
+/** Returns the ranges on the relation's input that follow from ranges on the bins it computes. */
 export function binnedRanges(
   relation: RelationOf<'project' | 'extend'>,
   predicates: readonly SimplePredicate[],
@@ -19,7 +24,7 @@ export function binnedRanges(
     const bin = relation.additions.find(({ column }) => column.id === predicate.column)?.expression;
     const { time, grid } = (bin && binnedColumn(bin, (each) => fold(each, context))) ?? {};
     if (time === undefined || grid === undefined) return [];
-    // Near the ends of all time, the start of a bin may be no timestamp.
+    // An end near the limits of 64-bit timestamps is dropped, because rounding it might overflow.
     const reach = 4n * (grid.nanos + BigInt(grid.months) * MONTH_MAX) + MONTH_MAX;
     const [from, until] = [predicate.from, predicate.until].map((nanos) =>
       nanos !== undefined && larger(nanos, -nanos) + reach < 2n ** 63n ? nanos : undefined,

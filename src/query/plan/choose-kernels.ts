@@ -1,14 +1,24 @@
 /**
- * Replaces each relation that a kernel can compute with a scan, whose columns are the kernel's keys
- * and aggregates. The relations above it are unchanged.
+ * Finds the aggregations of a query that a kernel can compute. A kernel is a loop that filters and
+ * aggregates the rows of a scan without DuckDB. plan-query.ts calls this file.
+ *
+ * Each such aggregation is replaced with a scan that stands for the kernel's result: its keys and
+ * aggregates. The relations above it are unchanged.
  *
  *     sort                             sort
  *       filter n > 3          ──►        filter n > 3
  *         aggregate … n                    scan 1         (its plan has the kernel)
  *           scan 1
  *
- * Some aggregations run in two phases: a kernel computes partial groups, and SQL combines them into
- * the final groups (divided-grouping.ts). CTEs and sub-queries are treated in the same way.
+ * An aggregation can get a kernel in four ways. CTEs and sub-queries are searched as well.
+ *
+ *     kernel-rule.ts        the kernel computes the whole aggregation
+ *     divided-grouping.ts   it computes partial groups, which SQL combines
+ *     semi-joins.ts         it also tests `x IN (sub-query)`, with a kernel for the sub-query
+ *     lookup-joins.ts       it computes partial groups, which SQL joins and then combines
+ *
+ * The physical planner may decide not to run a kernel. withoutKernels() then undoes the
+ * replacement.
  */
 
 import { type NeededGroups, valueKeysOf } from '../../operators/api.ts';
@@ -25,22 +35,36 @@ import { joinedKernel } from './semi-joins.ts';
 export interface ChosenKernel extends PlannedKernel {
   /** The relation that takes the place of the replaced one. */
   readonly replacement: Relation;
-  /** The replaced relation, if it covers more than the kernel's own relation. */
+  /**
+   * For a two-phase aggregation, the original aggregation. `relation` is then only the first phase.
+   */
   readonly whole?: Relation;
-  /** Present if only a semi-join of another kernel reads its groups. It replaces nothing. */
+  /**
+   * Present if the kernel computes the sub-query of another kernel's `IN` condition. It then
+   * replaces no relation in the tree.
+   */
   readonly isSubquery?: true;
-  /** Present if its groups are joined in place of its rows (lookup-joins.ts). */
+  /** Present if a join reads its partial groups instead of the table's rows (lookup-joins.ts). */
   readonly isJoined?: true;
-  /** Present if a HAVING clause, which SQL still evaluates, rules out all other groups. */
+  /**
+   * Present if a HAVING clause keeps only the groups with a value in some range. The kernel may
+   * then omit the other groups. SQL still evaluates the clause.
+   */
   readonly needed?: NeededGroups | undefined;
 }
 
-/** Each side of each join is tried, so the planning time grows with the square of their number. */
+/**
+ * The most joins below an aggregation that may be moved above its first phase. Each side of each
+ * join is tried, so the planning time grows with the square of their number.
+ */
 const JOINS_MAX = 8;
 
 export type Kernels = ReadonlyMap<ScanId, ChosenKernel>;
 
-/** `newColumn` allocates columns that do not occur in the statement. */
+/**
+ * Returns the rewritten tree, and the kernels by the id of their scan. `newColumn` allocates
+ * columns that do not occur in the statement.
+ */
 export function chooseKernels(
   relation: Relation,
   context: PlanContext,
@@ -52,14 +76,16 @@ export function chooseKernels(
   const replaced = (whole: Relation): Relation => {
     if (whole.kind === 'filter') having.set(whole.input, whole.condition);
     const planned = kernelOf(whole, context);
-    // A key that has one value in each series and bin need not be computed for each row.
+    // Two phases are tried if there is no kernel, or if the kernel computes a key for each row.
+    // They win if their kernel has fewer such keys.
     const possible = costOf(planned) > 0 ? dividedGrouping(whole, context, newColumn) : undefined;
     const divided = costOf(possible?.kernel) < costOf(planned) ? possible : undefined;
     const joined = planned || divided ? undefined : joinedKernel(whole, context);
     const kernel = divided?.kernel ?? planned ?? joined?.kernel;
     if (kernel === undefined) return beforeJoins(whole) ?? mapInputs(whole, replaced);
     const { scan, table } = kernel.input.scan;
-    // A repeated sub-query, such as the value of NULLIF, is planned only once.
+    // The analyser repeats some sub-queries, such as the value of NULLIF. All copies have the same
+    // scan, and get the same replacement.
     const known = kernels.get(scan);
     if (known !== undefined) return known.replacement;
     const groups: Relation = { kind: 'scan', scan, table, columns: [] };
@@ -76,6 +102,7 @@ export function chooseKernels(
       kernels.set(each.input.scan.scan, { ...each, replacement: each.relation, isSubquery: true });
     return replacement;
   };
+  // Tries to aggregate one input of the joins below a grouping before it is joined.
   const beforeJoins = (whole: Relation): Relation | undefined => {
     const grouping = context.fastPaths.allows('lookup_joins') ? groupingOf(whole) : undefined;
     if (grouping === undefined) return undefined;
@@ -96,6 +123,7 @@ export function chooseKernels(
   return { relation: replaced(relation), kernels };
 }
 
+/** Returns the first range that a HAVING condition puts on a column of the kernel's result. */
 function groupsPassing(
   condition: Expression,
   { columns }: PlannedKernel,
@@ -110,7 +138,10 @@ function groupsPassing(
   return undefined;
 }
 
-/** A kernel that computes a key for each row costs more than others, and SQL costs most. */
+/**
+ * Ranks the alternatives by the number of keys that the kernel evaluates for each row, rather than
+ * once for each series or bin. Having no kernel costs most.
+ */
 function costOf(planned: PlannedKernel | undefined): number {
   return planned === undefined ? Infinity : valueKeysOf(planned.kernel).length;
 }

@@ -1,7 +1,15 @@
 /**
- * Converts conditions that compare the time or a string with constants into kernel filters. Unlike
- * pruning predicates (predicate.ts), these filters must be exact, because the rows are not checked
- * again.
+ * Converts conditions that compare the time or a string with constants into the filters of a
+ * kernel, a loop that filters and aggregates the rows of a scan without DuckDB. kernel-filter.ts
+ * calls it, and handles all other conditions.
+ *
+ *     time >= ago(1h)               a time range
+ *     host IN ('a', 'b')            a series filter, which is tested once for each series
+ *     message LIKE '%timeout%'      a string filter on a measure
+ *
+ * Unlike pruning predicates (predicate.ts), these filters must be exact, because the rows are not
+ * checked again. A method returns undefined if the condition does not have the form that it
+ * handles.
  */
 
 import { likeMatcher } from '../../base/text/like-matcher.ts';
@@ -45,6 +53,7 @@ export class ConditionReader {
     return first === undefined || ranges.includes(undefined) ? undefined : narrowed(first, second);
   }
 
+  /** Returns the filter for a condition that tests only dimensions and the measure name. */
   seriesFilter(condition: Expression): SeriesFilter<ColumnRef> | undefined {
     switch (condition.kind) {
       case 'and':
@@ -90,7 +99,10 @@ export class ConditionReader {
     return isComplete ? filters : undefined;
   }
 
-  /** Returns the filter for `value IS NULL`, if the value is a function of a string measure. */
+  /**
+   * Returns the filter for `value IS NULL`, if the value is a function of a string measure. The
+   * value is NULL if the measure is, or if the function returns NULL for it.
+   */
   derivedIsNull(value: Expression): RowFilter<ColumnRef> | undefined {
     const operand = this.#texts.operand(value);
     if (operand?.functions === undefined) return undefined;
@@ -105,7 +117,8 @@ export class ConditionReader {
 
   /** Whether the value of the expression is known at planning time. */
   #isConstant(expression: Expression): boolean {
-    // 32-bit integers are left to SQL.
+    // fold() returns a JavaScript number for doubles, 32-bit integers and dates. Of those, only
+    // double literals count as constants here.
     const value = fold(expression, this.#constants);
     const isKnown = value !== undefined && typeof value !== 'number';
     return isKnown || numberOf(expression) !== undefined;

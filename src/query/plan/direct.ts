@@ -1,16 +1,18 @@
 /**
- * Recognises queries that can run without SQL. In the first case the result is a kernel's result,
- * with columns selected and renamed, numeric columns derived from them, and rows sorted and
- * limited.
+ * Recognises *direct* queries, which run without DuckDB and so avoid its fixed cost. plan-query.ts
+ * records them in the plan, and execute/run/direct-stream.ts produces their results.
+ *
+ * directResult() accepts a query that returns the groups of one kernel, a loop that filters and
+ * aggregates the rows of a scan without DuckDB. The query may select and rename columns, compute
+ * doubles from them, and sort and limit the groups:
  *
  *     sort t desc, limit 5                     computed  3 := round(2, 1)
  *       extend t := bin#3                      outputs   1, 3
  *              a := round(avg#4, 1)   ──►      order     column 1, descending
  *         scan 1   (kernel)                    limit     5
  *
- * In the second case the result is raw table rows: a subset of the columns, with filters that a
- * scan can evaluate. The rows are either unordered, or limited and sorted with time as the first
- * key.
+ * directRows() accepts a query that returns stored columns of one table, with filters that a scan
+ * can evaluate. The rows are either unordered, or sorted with the time as the first key:
  *
  *     sort time desc, limit 10                 outputs   host, cpu, time
  *       filter cpu > 90               ──►      filters   rows: cpu > 90
@@ -31,6 +33,7 @@ import type { ScanPlan } from './scan-plan.ts';
 import { listsDimensions } from './scan-plan.ts';
 import { ValueReader } from './value-reader.ts';
 
+/** What remains to be done with the output of a kernel or a scan to get the query's result. */
 export interface DirectResult {
   /** Derived columns, numbered after the kernel's. Each may read only the kernel's columns. */
   readonly computed: readonly Computed<ResultRef>[];
@@ -43,7 +46,10 @@ export interface DirectResult {
   readonly order: readonly DirectOrder[];
   readonly limit: bigint | undefined;
   readonly offset: bigint | undefined;
-  /** Whether a result that is ordered by bins and limited may be read from those bins alone. */
+  /**
+   * Whether a limited result that is sorted by time bin may be computed from only the newest or
+   * oldest bins (physical/near-bins.ts).
+   */
   readonly mayReadTopBins: boolean;
 }
 
@@ -57,6 +63,10 @@ interface DirectOrder {
 /** Types whose values have the same physical form in kernels and in results of DuckDB. */
 const TYPES: ReadonlySet<string> = new Set(['double', 'bigint', 'varchar', 'boolean', 'timestamp']);
 
+/**
+ * Returns undefined unless the relation only computes columns from a kernel's groups, and sorts and
+ * limits them.
+ */
 export function directResult(
   relation: Relation,
   outputs: readonly Column[],
@@ -97,7 +107,10 @@ class ResultColumns extends ValueReader<ResultRef> {
     this.#definitions = definitions;
   }
 
-  /** Returns undefined if only SQL can compute the column. */
+  /**
+   * Returns the index of a column, and adds it to `computedColumns` if it is derived. Returns
+   * undefined if only SQL can compute it.
+   */
   numberOf(id: ColumnId): number | undefined {
     const definition = this.#definitions.get(id);
     if (definition === undefined) return this.#kernel.get(id)?.at;
@@ -118,7 +131,7 @@ class ResultColumns extends ValueReader<ResultRef> {
     return { column: { kind: 'result', column: known.at } as const, type: known.type };
   }
 
-  /** Conditions on results are left to SQL. */
+  /** CASE, coalesce and NULLIF over a kernel's results are left to SQL. */
   protected override choice(): undefined {
     return undefined;
   }
@@ -126,7 +139,10 @@ class ResultColumns extends ValueReader<ResultRef> {
 
 const UNSORTED: Partial<RelationOf<'sort'>> = {};
 
-/** `numberOf` returns undefined for an expression that only SQL can compute. */
+/**
+ * Translates the output columns and sort keys into column indexes. `numberOf` gives the index of an
+ * expression, or undefined if only SQL can compute it, and the result is then undefined too.
+ */
 function resultOf(
   {
     outputs,
@@ -153,6 +169,7 @@ function resultOf(
   };
 }
 
+/** A query that returns stored columns of one scan, without SQL. */
 export interface DirectRows {
   readonly input: KernelInput;
   /** The columns that are returned or sorted by. */
@@ -162,8 +179,10 @@ export interface DirectRows {
 }
 
 /**
- * Rows are sorted only if the scan reads just the earliest or the latest ones, or if they are those
- * of some series in the order of time. SQL takes over if the latter turn out to be many.
+ * Returns undefined if the query needs SQL. A sort is accepted in two cases, in which the rows are
+ * probably few: the scan searches for the earliest or latest rows up to a LIMIT, or the query names
+ * values of a dimension and sorts only by time. In the second case, the physical planner still
+ * chooses SQL if the rows turn out to be many.
  */
 export function directRows(
   relation: Relation,

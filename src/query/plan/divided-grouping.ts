@@ -1,7 +1,8 @@
 /**
- * Two-phase aggregation, for a grouping that no kernel can compute directly. A kernel groups the
- * rows by dimensions, time bins and measure values. SQL then aggregates these partial groups, which
- * are far fewer than the rows:
+ * Plans two-phase aggregation, for a grouping that a kernel cannot compute by itself, or only
+ * slowly. A kernel is a loop that filters and aggregates the rows of a scan without DuckDB. It
+ * groups the rows by dimensions, time bins and measure values. SQL then aggregates these *partial
+ * groups*, which are far fewer than the rows:
  *
  *     aggregate [hour]  avg(cpu)              aggregate [hour]  sum(s) / sum(n)
  *       extend hour := hour(time)    ──►        extend hour := hour(start)
@@ -11,7 +12,8 @@
  *                                                       scan
  *
  * This requires keys and conditions that are constant within each partial group (group-reader.ts),
- * and aggregates that can be combined from partial aggregates (aggregate-divider.ts).
+ * and aggregates that can be combined from partial aggregates (aggregate-divider.ts). The callers
+ * are choose-kernels.ts and by-series/plan-by-series.ts.
  */
 
 import { noOtherFields } from '../../base/fast-paths.ts';
@@ -34,14 +36,23 @@ type Grouping = RelationOf<'aggregate'>;
 
 export interface DividedGrouping {
   readonly kernel: PlannedKernel;
-  /** Builds the final aggregation over the kernel's output, and the other sides of its joins. */
+  /**
+   * Builds the second phase over `groups`, the kernel's output. If joins were taken out of the
+   * input, `others` has the other side of each.
+   */
   readonly above: (groups: Relation, others?: readonly Relation[]) => Relation;
 }
 
-/** With shorter bins there are hardly fewer groups than rows. */
+/**
+ * The shortest bin of the partial groups. With shorter ones, there would be hardly fewer groups
+ * than rows.
+ */
 const SPAN_NANOS_MIN = 60_000_000_000n;
 
-/** `joins` have been taken out of the grouping's input. */
+/**
+ * Returns undefined if the relation is no grouping that can be split. `joins` are those that
+ * lookup-joins.ts has taken out of its input. They are applied between the two phases.
+ */
 export function dividedGrouping(
   relation: Relation,
   context: PlanContext,
@@ -60,6 +71,9 @@ export function dividedGrouping(
   if (joinedWith === undefined) return undefined;
   const isOfKernel = (condition: Expression): boolean =>
     readFilters(input.with([condition]), context, false) !== undefined;
+  // If the kernel applies all conditions and no join follows, it reads only rows that the query
+  // needs, so it may raise errors. Otherwise it must not. The conditions that are `left` are
+  // evaluated by SQL, on the partial groups.
   const isWhole = joins.length === 0 && readFilters(input, context) !== undefined;
   const left = isWhole ? [] : input.conditions.filter((condition) => !isOfKernel(condition));
   const conditions = complete(left.map((condition) => groups.read(condition, 'rows')));
@@ -101,7 +115,10 @@ export function dividedGrouping(
   return { kernel, above };
 }
 
-/** Returns undefined if rows of one partial group might match different rows. */
+/**
+ * Returns a function that applies the joins to the partial groups. Returns undefined if the rows of
+ * one partial group might match different rows of another side.
+ */
 function joinsOver(groups: GroupReader, joins: readonly LiftedJoin[]) {
   const conditions = complete(
     joins.map(({ condition = literal(true, BOOLEAN) }) => groups.read(condition, 'rows')),
@@ -134,7 +151,10 @@ function isColumn(expression: Expression, { id }: Column): boolean {
   return expression.kind === 'column' && expression.column === id;
 }
 
-/** The kernel's partial groups: one per combination of series, relevant value and bin. */
+/**
+ * Builds the first phase. Its keys are the columns that the GroupReader has collected, and the
+ * start of a time bin if an expression depends on the time.
+ */
 function partialGroups(
   { columns, computed, span }: GroupReader,
   { scan }: KernelInput,

@@ -1,6 +1,10 @@
 /**
- * Constant folding for pruning: now() and ago(), literals, strings that are parsed as times, bin(),
- * and arithmetic on them, also in a time zone.
+ * Evaluates constant expressions at planning time (constant folding), so that a condition such as
+ * `time > ago(1h)` can prune a scan or become one of its filters. It handles literals, now() and
+ * ago(), strings that are parsed as times, bin(), and arithmetic on them, also in a time zone.
+ *
+ * Timestamps, day-second intervals and bigints fold to a JavaScript bigint, the first two in
+ * nanoseconds. Dates fold to a number of days, and year-month intervals to a number of months.
  *
  * A result of undefined means "not known at planning time", never NULL. The condition stays in the
  * SQL and is evaluated there, so rare expressions and expressions that could fail are not folded.
@@ -20,6 +24,7 @@ import { mysqlPattern } from '../functions/date-pattern-mysql.ts';
 import { attempt, parseIsoTimestamp, parseTimestamp } from '../functions/parse-time.ts';
 import { addInZone, truncateInZone } from '../functions/zoned-functions.ts';
 
+/** Returns the value if it folds to a bigint: a timestamp, an interval or a plain integer. */
 export function foldToNanos(expression: Expression, constants: Constants): bigint | undefined {
   const value = fold(expression, constants);
   return typeof value === 'bigint' ? value : undefined;
@@ -92,6 +97,7 @@ function foldOperation(
   return value !== undefined && BigInt.asIntN(bits, value) === value ? value : undefined;
 }
 
+/** Folds a date plus or minus a number of months or of whole days. */
 function foldDate(
   { operator, operands: [left, right] }: ExpressionOf<'operation'>,
   constants: Constants,
@@ -105,7 +111,10 @@ function foldDate(
   return isWhole ? days + sign * Number(length / NANOS_PER_DAY) : undefined;
 }
 
-/** The product is rounded to a double, as in the engine. */
+/**
+ * Folds the argument of from_unixtime() to nanoseconds. The multiplication is done in doubles, so
+ * that it rounds as it does in the generated SQL.
+ */
 function foldSeconds(seconds: Expression, constants: Constants): bigint | undefined {
   const value = fold(seconds.kind === 'cast' ? seconds.value : seconds, constants);
   const nanos = typeof value === 'string' ? Number.NaN : Number(value) * 1e9;
@@ -146,7 +155,10 @@ function foldMonths(
   return inRange(BigInt(moved) * NANOS_PER_DAY + (nanos - midnight));
 }
 
-/** Folds an integer factor of an interval. Year-month intervals do not count as integers. */
+/**
+ * Folds an integer, a timestamp or a day-second interval to a bigint. Dates and year-month
+ * intervals are excluded, because they count days and months instead of nanoseconds.
+ */
 function foldInteger(expression: Expression, constants: Constants): bigint | undefined {
   if (expression.type.kind === 'interval-year-month') return undefined;
   if (expression.type.kind === 'date') return undefined;
@@ -211,7 +223,10 @@ function foldParsed(name: string, args: readonly Expression[], constants: Consta
   );
 }
 
-/** Returns the grid of a call of bin() with these arguments, if it is constant and has a width. */
+/**
+ * Returns the width, origin and time zone of the bins of `bin(…args)`, if they are constant and the
+ * width is positive.
+ */
 export function foldGrid(args: readonly Expression[], constants: Constants): BinGrid | undefined {
   const given = gridOfCall(args);
   const nanos = given.nanos ? foldToNanos(given.nanos, constants) : 0n;
@@ -252,7 +267,7 @@ interface ZonedTime {
   readonly zone: string;
 }
 
-/** Folds a timestamp with or without a zone. `fold` has no value for the former. */
+/** Folds a timestamp with or without a time zone. fold() cannot return one that has a zone. */
 export function foldTime(time: Expression, constants: Constants): ZonedTime | undefined {
   if (time.type.kind === 'timestamp') return zoned(foldToNanos(time, constants), 'UTC');
   if (time.type.kind !== 'timestamptz') return undefined;
@@ -273,6 +288,7 @@ export function foldTime(time: Expression, constants: Constants): ZonedTime | un
   );
 }
 
+/** Folds at_timezone(), and date_trunc() and date_add() in the zone of their time. */
 function foldInZone(
   name: string,
   args: readonly Expression[],

@@ -1,6 +1,11 @@
 /**
- * Recognises expressions that are constant for all rows of a series within a time bin, and
- * determines the longest such bin:
+ * Chooses the keys of the partial groups in a two-phase aggregation (divided-grouping.ts). In the
+ * first phase a kernel, a loop that filters and aggregates the rows of a scan without DuckDB, forms
+ * these groups. SQL evaluates the query's own keys and conditions afterwards, once for each group,
+ * so these expressions must be constant within a group.
+ *
+ * For an expression of dimensions and the time, this file finds the longest time bin in which the
+ * expression is constant for a series. That length is its *span*:
  *
  *     hour(time)                                1 h
  *     day_of_week(time - 5h)                    1 h     such days begin at 5 o'clock
@@ -43,7 +48,7 @@ const DAY = NANOS_PER_DAY;
 const HOUR = 3_600_000_000_000n;
 const MINUTE = 60_000_000_000n;
 
-/** Time functions that are constant for a day, followed by the spans of the other functions. */
+/** The time functions whose value is constant for a whole day. */
 const OF_DAYS: ReadonlySet<string> = new Set([
   'year',
   'quarter',
@@ -61,14 +66,16 @@ const OF_DAYS: ReadonlySet<string> = new Set([
   'doy',
   'last_day_of_month',
 ]);
+/** The spans of the time functions that change during a day. */
 const OF_CLOCKS: Readonly<Record<string, bigint>> = { hour: HOUR, minute: MINUTE };
 
-/** Units of date_trunc that have no fixed length, or do not begin in 1970. */
+/** Units of date_trunc() that have no fixed length, or are not aligned to the epoch. */
 const CALENDAR_UNITS: ReadonlySet<string> = new Set(['week', 'month', 'quarter', 'year']);
 
 /** The inputs that one expression depends on. */
 interface Dependencies {
   span: bigint;
+  /** The number of sub-expressions visited so far, which is limited. */
   nodes: number;
   readonly columns: Map<ColumnId, Column>;
   /** The keys that are computed for each row; undefined if measures may not be read. */
@@ -78,16 +85,18 @@ interface Dependencies {
 interface GroupColumns {
   /** The start of the bin. */
   readonly start: Column;
-  /** The columns with which the groups are going to be joined. */
+  /** The columns of the relations that are joined to the partial groups between the phases. */
   readonly joined: ReadonlySet<ColumnId>;
   readonly newColumn: NewColumn;
 }
 
+/** Rewrites the expressions of one grouping, and collects the keys that they need. */
 export class GroupReader {
   /** The longest bin that suits all expressions read so far, or 0 if none depends on the time. */
   span = 0n;
-  /** The columns that everything read so far depends on, and the definitions of computed ones. */
+  /** The keys that the partial groups need for the expressions read so far, apart from the bin. */
   readonly columns = new Map<ColumnId, Column>();
+  /** The definitions of those keys that the kernel computes for each row. */
   readonly computed: ComputedColumn[] = [];
   readonly #input: KernelInput;
   readonly #context: PlanContext;
@@ -108,8 +117,10 @@ export class GroupReader {
   }
 
   /**
-   * Returns undefined if rows of one group can have different values. With `rows`, measures are
-   * keys.
+   * Rewrites an expression over rows into one over the partial groups, and records the keys that it
+   * needs. Returns undefined if the rows of one group could have different values. With `series`,
+   * it may depend only on dimensions, the measure name and the time. With `rows`, measures may
+   * become keys too.
    */
   read(expression: Expression, of: 'series' | 'rows' = 'series'): Expression | undefined {
     const computed = of === 'rows' ? [] : undefined;
@@ -126,7 +137,8 @@ export class GroupReader {
     const value = this.#input.resolve(expression);
     dependencies.nodes += 1;
     if (dependencies.nodes > KERNEL_EXPRESSION_NODES_MAX || !isRepeatable(value)) return undefined;
-    // 0 and -0 fall into the same group, but a function could distinguish them.
+    // A double may become a key only if it is the whole expression. 0 and -0 fall into the same
+    // group, but an enclosing function could distinguish them.
     const mayBeKey =
       dependencies.computed !== undefined &&
       (value.type.kind !== 'double' || dependencies.nodes === 1);
@@ -161,7 +173,11 @@ export class GroupReader {
     return operandsOf(this.#input.resolve(expression)).some((each) => this.#readsMeasure(each));
   }
 
-  /** Makes a key of a number, or of the branch that a CASE or a condition takes, if a kernel can. */
+  /**
+   * Makes the value a key that the kernel computes for each row, and returns the value in terms of
+   * that key. For a CASE or a condition whose result a kernel cannot compute, the key is the number
+   * of the branch that is taken. Returns undefined if neither is possible.
+   */
   #overKey(value: Expression, dependencies: Dependencies): Expression | undefined {
     const keyOf = (expression: Expression): Expression | undefined => {
       const rows = new RowReader(this.#input, this.#context, false);
@@ -217,13 +233,20 @@ export class GroupReader {
     }
   }
 
-  /** The time may be moved by a constant, as it is for other time zones. */
+  /**
+   * Returns the span of a function whose argument is `time`, given its `span` for the plain time
+   * column. A shifted argument shortens it: the days of `time - 5h` are aligned only to hours.
+   */
   #shifted(time: Expression | undefined, span: bigint | undefined): bigint | undefined {
     if (time === undefined || span === undefined || span <= 0n) return undefined;
     const shift = this.#shiftOf(time);
     return shift === undefined ? undefined : commonDivisor(span, shift);
   }
 
+  /**
+   * Returns the constant by which the expression shifts the time column, or for a time zone a
+   * divisor of all its offsets. Returns undefined if the expression is anything else.
+   */
   #shiftOf(expression: Expression): bigint | undefined {
     if (this.#isTime(expression)) return 0n;
     const value = this.#input.resolve(expression);
@@ -257,7 +280,7 @@ export class GroupReader {
       .some((each) => each.kind === 'range' && each.from !== undefined && each.from >= earliest);
   }
 
-  /** BI tools add a redundant cast of the time to its own type. */
+  /** Whether the expression is the time column, perhaps cast to its own type, as BI tools do. */
   #isTime(expression: Expression): boolean {
     const value = this.#input.resolve(expression);
     const isSame =
@@ -268,6 +291,7 @@ export class GroupReader {
     return this.#input.sourceOf(isSame ? value.value : value)?.kind === 'time';
   }
 
+  /** Replaces the time column in the expression with the start of the bin. */
   #overStart(expression: Expression): Expression {
     if (this.#isTime(expression)) {
       return { kind: 'column', column: this.#start.id, type: this.#start.type };
@@ -276,6 +300,7 @@ export class GroupReader {
   }
 }
 
+/** Returns a CASE that is true, false or NULL exactly where the condition is. */
 function asCase(when: Expression): Expression {
   const branches = [
     { when, result: literal(true, BOOLEAN) },
@@ -284,13 +309,19 @@ function asCase(when: Expression): Expression {
   return { kind: 'case', type: BOOLEAN, branches, otherwise: literal(null, BOOLEAN) };
 }
 
-/** Whether the expression is deterministic. */
+/**
+ * Whether this node can be evaluated once for a group instead of once for each row. Volatile calls,
+ * parameters and sub-queries cannot.
+ */
 function isRepeatable(value: Expression): boolean {
   if (value.kind === 'call' && value.overload.volatility === 'volatile') return false;
   return value.kind !== 'parameter' && subqueryOf(value) === undefined;
 }
 
-/** Letters in the plain text of a format count as well, which only makes the span shorter. */
+/**
+ * Returns the span of a formatted time from the finest field in the format, or undefined if it has
+ * seconds. Letters in the format's plain text count as well, which only makes the span shorter.
+ */
 function formatSpan(name: 'date_format' | 'format_datetime', format: string): bigint | undefined {
   const [second, minute, hour] =
     name === 'date_format' ? [/%[fsSTr]/, /%i/, /%[HhIklp]/] : [/[sSn]/, /m/, /[HhKka]/];

@@ -1,6 +1,10 @@
 /**
- * Prunes the large side of a join by the keys of its small side. Those of VALUES are in the
- * statement. Those of a filtered lookup table are read beforehand, by a *probe*:
+ * Prunes the large side of a join by the key values of its small side. scan-plan.ts asks KnownKeys
+ * for these values, and pushes them down to the large side's scan like an IN list.
+ *
+ * If the small side is VALUES, its keys are in the statement. If it is a filtered lookup table (a
+ * table without times), a *probe* reads them first. That is a separate query, which probeOf()
+ * builds and execute/prepare/join-probes.ts runs:
  *
  *   … readings r JOIN devices d ON r.id = d.id WHERE d.site = 'north'
  *       probe    SELECT DISTINCT id FROM devices WHERE site = 'north'   ──►   r.id IN (…)
@@ -17,7 +21,10 @@ import type { KernelInput } from './kernel-input.ts';
 import type { PlanContext } from './plan-context.ts';
 import { equalityOf, type SimplePredicate } from './predicate.ts';
 
-/** Pairs of a column and one whose values it must have for the condition to be true. */
+/**
+ * Returns pairs `[column, other]` such that the condition is true only if `column` has one of the
+ * values of `other`. It recognises `a = b` and `a IN (sub-query)`.
+ */
 function restrictionsOf(condition: Expression): readonly (readonly [ColumnId, ColumnId])[] {
   const equality = equalityOf(mapOperands(condition, withoutWidening));
   if (equality !== undefined) {
@@ -32,13 +39,16 @@ function restrictionsOf(condition: Expression): readonly (readonly [ColumnId, Co
   return isIn ? [[condition.value.column, condition.query.column.id]] : [];
 }
 
-/** An integer that is compared with a bigint has a cast, which changes no value. */
+/** Removes the cast that an integer gets when it is compared with a bigint. It changes no value. */
 function withoutWidening(operand: Expression): Expression {
   if (operand.kind !== 'cast' || operand.type.kind !== 'bigint') return operand;
   return operand.value.type.kind === 'integer' ? operand.value : operand;
 }
 
-/** Knows all values, apart from NULL, that some columns of a statement can have. */
+/**
+ * Derives pruning predicates from the columns whose possible values are all known at planning time:
+ * those of VALUES and of probes, and copies or casts of them.
+ */
 export class KnownKeys {
   readonly #root: Relation;
   readonly #context: PlanContext;
@@ -49,7 +59,7 @@ export class KnownKeys {
     this.#context = context;
   }
 
-  /** Returns the predicates that a condition implies. */
+  /** Returns the predicates that follow if the condition equates a column with a known one. */
   predicatesOf(condition: Expression): readonly SimplePredicate[] {
     if (!this.#context.fastPaths.allows('join_pruning')) return [];
     return restrictionsOf(condition).flatMap(([column, other]): SimplePredicate | [] => {
@@ -61,6 +71,9 @@ export class KnownKeys {
     });
   }
 
+  /**
+   * Returns a list of the values as strings, or for timestamps the range that includes them all.
+   */
   #oneOf(column: ColumnId, known: readonly Expression[]): SimplePredicate | undefined {
     const type = known[0]?.type.kind ?? 'varchar';
     if (type !== 'timestamp' && !isKeyType(type)) return undefined;
@@ -86,6 +99,7 @@ function isNull(expression: Expression): boolean {
   return expression.kind === 'literal' && expression.value === null;
 }
 
+/** Returns the possible values of each column for which they are known. */
 function valuesIn(root: Relation, probed: PlanContext['probed']) {
   const known = new Map(probed);
   const derive = ({ id }: Column, from: Expression): void => {
@@ -118,13 +132,19 @@ function definitionsIn(relation: Relation): readonly { column: Column; expressio
 }
 
 export interface Probe {
-  /** It returns one row more than the most keys that are wanted, if there are too many. */
+  /**
+   * Selects the distinct keys. Its limit is `keysMax + 1`, so the caller can tell if they are too
+   * many.
+   */
   readonly query: AnalysedQuery;
-  /** The column of the statement for which each of its own stands. */
+  /** For each result column of the probe, the column of the statement whose values it lists. */
   readonly keys: readonly ColumnId[];
 }
 
-/** Returns undefined unless the scan has conditions of its own, and is joined by some column. */
+/**
+ * Builds the probe for the scan of a lookup table. Returns undefined unless the scan has conditions
+ * on its own columns, and one of its string or integer columns is a join key.
+ */
 export function probeOf(
   statement: AnalysedQuery,
   input: KernelInput,
@@ -134,7 +154,8 @@ export function probeOf(
     (each.kind === 'column' && !input.sources.has(each.column)) ||
     (each.kind === 'call' && each.overload.volatility === 'volatile') ||
     subqueryOf(each) !== undefined;
-  // Only key columns are inlined, because nested definitions could grow exponentially.
+  // Only aliases and the casts of typed keys (typed-keys.ts) are replaced by their definitions.
+  // Expanding all nested definitions could grow exponentially.
   const own = (each: Expression): Expression => {
     const defined = input.resolve(each);
     const isPlain = defined.kind === 'column' || (defined.kind === 'cast' && defined.isKey);
@@ -168,7 +189,10 @@ export function probeOf(
   return { query, keys: additions.map(({ key }) => key) };
 }
 
-/** Returns the columns that restrict others, and those of which they are copies. */
+/**
+ * Returns the columns that an equality or IN matches with another column, and the columns of which
+ * those are copies.
+ */
 function joinedColumns(root: Relation): ReadonlySet<ColumnId> {
   const joined = new Set<ColumnId>();
   const originals = new Map<ColumnId, ColumnId>();

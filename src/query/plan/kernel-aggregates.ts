@@ -1,6 +1,10 @@
 /**
- * Converts aggregate calls to the aggregates of a kernel. Calls are matched by signature, so a new
- * overload of a known name, such as `max(x, n)`, is left to SQL until it is listed here.
+ * Converts SQL aggregate calls, such as `avg(cpu)`, to the aggregates of a kernel, a loop that
+ * filters and aggregates the rows of a scan without DuckDB. kernel-rule.ts calls it for each
+ * aggregate of a grouping. A result of undefined means that the call is left to SQL.
+ *
+ * Calls are matched by signature, so a new overload of a known name, such as `max(x, n)`, is left
+ * to SQL until it is listed here.
  */
 import { assertNever } from '../../base/assert.ts';
 import { noOtherFields } from '../../base/fast-paths.ts';
@@ -64,7 +68,7 @@ export const KERNEL_AGGREGATES = new Map<string, CallKind>([
   ['regr_intercept(double, double) -> double', 'regr_intercept'],
 ]);
 
-/** Reads the aggregate calls of one grouping. Their arguments may be computed from each row. */
+/** Converts the aggregate calls of one grouping. Their arguments may be computed from each row. */
 export class AggregateReader {
   readonly #input: KernelInput;
   readonly #rows: RowReader;
@@ -89,6 +93,10 @@ export class AggregateReader {
     return when && filtered(aggregate, when);
   }
 
+  /**
+   * Of the calls with DISTINCT, only the count of a dimension, the measure name or a string measure
+   * is supported.
+   */
   #ofDistinctValues(kind: CallKind, [argument]: readonly Expression[]): Aggregate | undefined {
     const column = this.#input.sourceOf(argument);
     if (kind !== 'count' || column === undefined) return undefined;
@@ -132,6 +140,10 @@ export class AggregateReader {
     }
   }
 
+  /**
+   * Converts min_by() or max_by() whose key is the time column. In append-only tables, the key also
+   * has the column with the row's arrival time, which breaks ties.
+   */
   #edge(kind: Edge, column: ColumnRef, key: Expression): Aggregate | undefined {
     const [time, order] = splitKey(key);
     if (this.#input.sourceOf(time)?.kind !== 'time') return undefined;
@@ -155,6 +167,7 @@ export class AggregateReader {
     return computed?.type === 'bigint' ? { kind: 'sum-integer', column: computed } : undefined;
   }
 
+  /** Converts an aggregate that reads one or two doubles, such as avg(), stddev() or corr(). */
   #ofDoubles(
     kind: 'sum' | 'avg' | Moment | PairStatistic,
     first: Expression,
@@ -201,7 +214,10 @@ function valueWhere(
   };
 }
 
-/** Returns the same aggregate over the rows for which the condition is true. */
+/**
+ * Implements a FILTER clause, by making the aggregate's argument NULL in the rows that fail the
+ * condition. Returns undefined for aggregates with which that does not work.
+ */
 function filtered(aggregate: Aggregate, when: RowFilter<ColumnRef>): Aggregate | undefined {
   switch (aggregate.kind) {
     case 'count-rows':
@@ -211,7 +227,7 @@ function filtered(aggregate: Aggregate, when: RowFilter<ColumnRef>): Aggregate |
     case 'last':
     case 'time-series':
       return undefined;
-    // Kernels compute no strings.
+    // A conditional argument is a computed value, and kernels compute only numbers.
     case 'distinct-texts':
       return undefined;
     case 'count':
@@ -223,7 +239,8 @@ function filtered(aggregate: Aggregate, when: RowFilter<ColumnRef>): Aggregate |
       const column = nullUnless(when, aggregate.column);
       return column && { ...aggregate, column };
     }
-    // These aggregates read a bigint as a double. A pair counts only if neither value is NULL.
+    // These aggregates read a bigint as a double. Those with two arguments skip a row if either is
+    // NULL, so changing the first one is enough.
     case 'sum':
     case 'avg':
     case 'stddev_samp':
@@ -258,7 +275,10 @@ function nullUnless(
   return valueWhere(when, { kind: 'column', column }, readAs ?? kind);
 }
 
-/** A call that requires a smaller error than the kernel's is left to SQL, which counts exactly. */
+/**
+ * Converts approx_distinct(). A call that requires a smaller error than the kernel's is left to
+ * SQL, which counts exactly.
+ */
 function distinctOf(
   column: Operand<ColumnRef> | undefined,
   error: Expression | undefined,
@@ -271,6 +291,7 @@ function distinctOf(
   return isCounted && isEnough ? { kind: 'distinct', column } : undefined;
 }
 
+/** Converts approx_percentile() if the requested percentiles are literals between 0 and 1. */
 function percentileOf(
   column: Operand<ColumnRef> | undefined,
   percentile: Expression | undefined,
@@ -286,6 +307,7 @@ function percentileOf(
   return { kind: 'percentile', column, at: isList ? known : first };
 }
 
+/** Whether kernels can compare the column's values: the time, or a number or timestamp measure. */
 function isOrdered(column: ColumnRef): boolean {
   if (column.kind === 'time') return true;
   return isMeasure(column) && ['double', 'bigint', 'timestamp'].includes(column.type.kind);

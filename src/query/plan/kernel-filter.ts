@@ -1,4 +1,17 @@
-/** Converts row conditions to filters, except the conditions that the scan already enforces. */
+/**
+ * Converts the conditions of a WHERE clause into filters that a scan evaluates itself, without
+ * DuckDB. They are used by kernels, the loops that aggregate a scan's rows, and by scans that
+ * return rows. The filters have three parts, from the cheapest to the most expensive:
+ *
+ *     time            one range of times
+ *     seriesFilters   conditions on dimensions and the measure name, tested once for each series
+ *     rowFilters      all other conditions, tested for each row
+ *
+ * Conditions that the scan's pruning already enforces get no filter. The remaining ones are called
+ * *undecided* (predicate.ts). If `mayFail` is false, no filter is built that could raise an error,
+ * such as an overflow. Callers need that if the filters see rows for which the query would not
+ * evaluate the condition.
+ */
 
 import {
   type Computed,
@@ -25,7 +38,10 @@ import { type Choice, ValueReader } from './value-reader.ts';
 
 export type Filters = Filter<ColumnRef>;
 
-/** Returns undefined if any condition can only be evaluated by SQL. */
+/**
+ * Returns the filters for the input's undecided conditions, or undefined if any of them can be
+ * evaluated only by SQL.
+ */
 export function readFilters(
   input: KernelInput,
   context: PlanContext,
@@ -51,9 +67,9 @@ export function filtersOfUndecided(
 }
 
 /**
- * Returns filters that drop rows before SQL reads them, or undefined if none would drop any. SQL
- * still evaluates all conditions. The filters never fail, because SQL might not have evaluated
- * every row.
+ * Returns filters that drop rows before SQL reads them, or undefined if there is no useful one. SQL
+ * still evaluates all conditions, so these may cover only some. They never raise an error, because
+ * they may see rows for which SQL would not evaluate the condition.
  */
 export function earlyFilters(input: KernelInput, context: PlanContext): Filters | undefined {
   const conditions = undecided(input.conditions, input.scan, context);
@@ -64,8 +80,8 @@ export function earlyFilters(input: KernelInput, context: PlanContext): Filters 
 }
 
 /**
- * Returns the conditions on series that the scan's pruning leaves open, and whether there are no
- * other open conditions.
+ * Returns the undecided conditions on dimensions and the measure name as series filters.
+ * `isComplete` says whether these are all of the undecided conditions.
  */
 export function seriesFiltersOf(input: KernelInput, context: PlanContext) {
   const conditions = undecided(input.conditions, input.scan, context);
@@ -76,13 +92,17 @@ export function seriesFiltersOf(input: KernelInput, context: PlanContext) {
   return { seriesFilters, isComplete: seriesFilters.length === conditions.length };
 }
 
-/** Such a filter would evaluate its functions for nearly all rows that SQL then evaluates them for. */
+/**
+ * Whether the filter parses strings and is a negation, which probably keeps most rows. It would
+ * save little, and SQL would parse the same strings again.
+ */
 function isCostlyAndUnselective(filter: RowFilter<ColumnRef>): boolean {
   if (filter.kind === 'not') return textsParsed(filter.operand) > 0;
   if (filter.kind !== 'text' || filter.functions === undefined) return false;
   return filter.condition.kind === 'compare' && filter.condition.operator === '<>';
 }
 
+/** Converts as many conditions as possible. `isComplete` is false if some were left out. */
 function convertedFilters(
   conditions: readonly Expression[],
   input: KernelInput,
@@ -128,7 +148,10 @@ export class RowReader extends ValueReader<ColumnRef> {
     this.conditions = new ConditionReader(input, context);
   }
 
-  /** Returns a filter that is true, false or NULL for the same rows as the condition. */
+  /**
+   * Returns a filter that is true, false or NULL for the same rows as the condition, or undefined
+   * if only SQL can evaluate it.
+   */
   filter(expression: Expression): OfRows | undefined {
     const condition = this.#input.resolve(expression);
     if (!this.hasCapacity()) return undefined;
@@ -177,7 +200,7 @@ export class RowReader extends ValueReader<ColumnRef> {
     }
   }
 
-  /** Returns the column that the expression refers to, or its computation from columns. */
+  /** Returns the measure that the expression refers to, or the computation of its value. */
   operand(expression: Expression): Operand<ColumnRef> | undefined {
     const column = this.#input.sourceOf(expression);
     if (column !== undefined) return isMeasure(column) ? column : undefined;
@@ -214,6 +237,7 @@ export class RowReader extends ValueReader<ColumnRef> {
     return { kind: 'compare-two', operator, columns: [left, right] };
   }
 
+  /** Converts `=` or `<>` between two string measures. */
   #ofTwoTexts(operator: KernelComparison, operands: readonly Expression[]): OfRows | undefined {
     const [column, x] = operands.map((each) => this.#input.sourceOf(each));
     if (!(column && x && isMeasure(column) && isMeasure(x))) return undefined;
@@ -222,7 +246,10 @@ export class RowReader extends ValueReader<ColumnRef> {
     return operator === '<>' ? { kind: 'not', operand: same } : undefined;
   }
 
-  /** Doubles are left to SQL, because NaN is not distinct from itself, although it is unequal. */
+  /**
+   * Converts `a IS DISTINCT FROM b`: both have values that differ, or exactly one is NULL. Doubles
+   * are left to SQL, because NaN is not distinct from itself, although it is unequal.
+   */
   #distinct(a: Expression, b: Expression): OfRows | undefined {
     if (a.type.kind === 'double') return undefined;
     const differs = this.filter(operationOf('<>', a, b));
@@ -239,6 +266,7 @@ export class RowReader extends ValueReader<ColumnRef> {
     return { kind: 'or', operands: cases.map((operands) => ({ kind: 'and', operands })) };
   }
 
+  /** Converts a comparison with a constant boolean, number, timestamp or interval. */
   #compared({ operator, value, constant }: Compared): OfRows | undefined {
     if (isBoolean(constant)) {
       const flag = operator === '=' || operator === '<>' ? this.filter(value) : undefined;
@@ -286,7 +314,7 @@ export class RowReader extends ValueReader<ColumnRef> {
     return { kind: 'case', branches: known, otherwise: last };
   }
 
-  /** The first value that is not NULL. */
+  /** Converts coalesce() into a CASE that takes the first value that is not NULL. */
   #firstOf(values: readonly Expression[], type: ComputedType): Value | undefined {
     const known = values.map((each) => this.value(each, type));
     const last = known.pop();

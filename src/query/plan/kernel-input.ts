@@ -1,6 +1,10 @@
 /**
- * The input of a grouping that a kernel may compute: the scan, the conditions on its rows, and the
- * definitions of computed columns.
+ * Flattens a chain of filters, projections and computed columns over one scan into three things:
+ * the scan, the list of conditions on its rows, and the definitions of the computed columns.
+ *
+ * The planner's rules use this form to ask "which stored column is this expression?", however many
+ * sub-queries have renamed it. Most of them build a kernel, a loop that filters and aggregates the
+ * rows of a scan without DuckDB, and the chain is that kernel's input.
  */
 
 import { noOtherFields } from '../../base/fast-paths.ts';
@@ -8,7 +12,7 @@ import type { ColumnRef } from '../analyse/schema-lookup.ts';
 import type { Column, ColumnId, Expression, Relation, RelationOf } from '../analyse/typed.ts';
 import { conjunctsOf, isMeasure, sourcesOf } from './predicate.ts';
 
-/** A scan with the filters, projections and computed columns between it and the grouping. */
+/** A scan, with the conditions and computed columns of the relations directly above it. */
 export class KernelInput {
   readonly scan: RelationOf<'scan'>;
   /** The conditions in evaluation order, which matters because one may guard the next. */
@@ -29,6 +33,7 @@ export class KernelInput {
     this.conditions = conditions;
   }
 
+  /** Returns undefined if the relation has anything but filters and columns over one scan. */
   static of(relation: Relation): KernelInput | undefined {
     const conditions: Expression[] = [];
     const definitions = new Map<ColumnId, Expression>();
@@ -52,22 +57,26 @@ export class KernelInput {
     return new KernelInput(this.scan, conditions, this.#definitions, this.sources);
   }
 
+  /** Returns the definition of a computed column, or else a reference to the column. */
   column({ id, type }: Column): Expression {
     return this.resolve({ kind: 'column', column: id, type });
   }
 
-  /** Replaces a computed column by its definition. Columns of the scan stay as they are. */
+  /**
+   * If the expression is a computed column, returns its definition. Operands are not resolved, and
+   * any other expression is returned as it is.
+   */
   resolve(expression: Expression): Expression {
     return resolved(expression, this.#definitions);
   }
 
-  /** The scan's column, if the expression is nothing but that column. */
+  /** Returns the table's column if the expression is just that column, under any name. */
   sourceOf(expression: Expression | undefined): ColumnRef | undefined {
     const resolved = expression && this.resolve(expression);
     return resolved?.kind === 'column' ? this.sources.get(resolved.column) : undefined;
   }
 
-  /** The measure whose value the expression is as a double: a double, or a bigint that is cast. */
+  /** Returns the measure if the expression is a double measure, or a bigint one cast to double. */
   doubleOf(expression: Expression | undefined): ColumnRef | undefined {
     const resolved = expression && this.resolve(expression);
     if (resolved?.type.kind !== 'double') return undefined;
@@ -107,11 +116,12 @@ export function resolved(
   return result;
 }
 
+/** Whether the column has the same value in all rows of a series. */
 export function belongsToSeries({ kind }: ColumnRef): boolean {
   return kind === 'dimension' || kind === 'measure_name';
 }
 
-/** Returns undefined if any element is undefined. */
+/** Returns the list if all its elements are defined, and otherwise undefined. */
 export function complete<T extends object>(
   parts: readonly (T | undefined)[],
 ): readonly T[] | undefined {

@@ -1,7 +1,10 @@
 /**
- * Recognises the relations that a tile scan kernel can compute (scan/api.ts): aggregates over one
- * scan with one grouping set, keyed by dimensions, the measure name, one time bin, and per-row
- * values.
+ * Decides whether a kernel can compute an aggregation, and builds the description of that kernel. A
+ * kernel is a loop that filters and aggregates the rows of a scan without DuckDB (scan/kernel/ runs
+ * it). The main caller is choose-kernels.ts.
+ *
+ * The aggregation must read one scan and have one grouping set. Its keys can be dimensions, the
+ * measure name, one time bin, and values that are read or computed for each row.
  *
  *     aggregate [host, bin]  avg(cpu)                        keys        host, bin 1m
  *       extend bin := bin(time, 1m)                ──►       aggregates  avg cpu
@@ -42,7 +45,10 @@ export interface PlannedKernel {
   readonly relation: Relation;
 }
 
-/** DISTINCT is a grouping without aggregates. */
+/**
+ * Returns the relation as an aggregation, if it is one. DISTINCT counts as a grouping without
+ * aggregates.
+ */
 export function groupingOf(relation: Relation): RelationOf<'aggregate'> | undefined {
   if (relation.kind === 'aggregate') return relation;
   if (relation.kind !== 'distinct') return undefined;
@@ -53,8 +59,9 @@ export function groupingOf(relation: Relation): RelationOf<'aggregate'> | undefi
 }
 
 /**
- * Returns the kernel that computes this relation, if there is one. Without `mayFail` the kernel
- * computes nothing that can overflow, because it reads rows that the statement filters out later.
+ * Returns the kernel that computes this relation, if there is one. If `mayFail` is false,
+ * expressions that could raise an error, such as an overflow, are not accepted. Pass false if the
+ * kernel reads rows that the statement filters out later.
  */
 export function kernelOf(
   relation: Relation,
@@ -90,6 +97,7 @@ export function kernelOf(
   };
 }
 
+/** Converts a key that needs no work for each row: a dimension, the measure name or a time bin. */
 function keyOf(
   key: Expression,
   input: KernelInput,
@@ -104,7 +112,10 @@ function keyOf(
   return { kind: 'bin', nanos };
 }
 
-/** A key whose values vary within a series. Kernels have no 32-bit result columns. */
+/**
+ * Converts a key that is evaluated for each row: a measure, a function of a string measure, or a
+ * computed number. 32-bit integers are left to SQL, because kernels have no such result columns.
+ */
 function valueKeyOf(
   key: Expression,
   input: KernelInput,
@@ -120,6 +131,10 @@ function valueKeyOf(
   return column && { kind: 'value', column };
 }
 
+/**
+ * Returns the width of the bins if the key is bin() or date_trunc() of the time column, with bins
+ * of a fixed length that are aligned to the epoch.
+ */
 function binNanos(key: Expression, input: KernelInput, context: PlanContext): bigint | undefined {
   if (key.kind !== 'call' || key.type.kind !== 'timestamp') return undefined;
   const [first, second] = key.arguments;

@@ -1,6 +1,8 @@
 /**
- * Takes the joins out of the input of a grouping, so that they can follow its first phase
- * (divided-grouping.ts). Each of the far fewer partial groups is then joined instead of each row:
+ * Lets a query aggregate a table before joining it, for example with a lookup table (a table
+ * without times). This file takes the joins out of the input of a grouping. choose-kernels.ts then
+ * splits the grouping into two phases (divided-grouping.ts), with the joins between them. The join
+ * then processes the partial groups of the first phase, which are far fewer than the rows:
  *
  *     aggregate [site]  avg(level)              aggregate [site]  sum(s) / sum(n)
  *       join  id = device               ──►       join  id = device
@@ -13,6 +15,7 @@
 import { noOtherFields } from '../../base/fast-paths.ts';
 import type { Expression, Relation, RelationOf } from '../analyse/typed.ts';
 
+/** A join that was taken out. The aggregated rows become its left side, and `other` its right. */
 export interface LiftedJoin {
   readonly type: 'inner' | 'left';
   readonly other: Relation;
@@ -22,13 +25,16 @@ export interface LiftedJoin {
 export interface LiftedJoins {
   /** The input without the joins. It may still refer to the columns of their other sides. */
   readonly rows: Relation;
-  /** From the innermost on. */
+  /** The joins in the order in which they apply, innermost first. */
   readonly joins: readonly LiftedJoin[];
-  /** Returns the original input, with other relations as the other sides. */
+  /** Rebuilds the original input, with `others[i]` in place of the other side of `joins[i]`. */
   readonly restored: (others: readonly Relation[]) => Relation;
 }
 
-/** Yields a result for each scan whose rows the grouping might aggregate. */
+/**
+ * Yields one candidate for each scan that could be aggregated before the joins. Scans of lookup
+ * tables are no candidates, nor are those on a side that an outer join fills with NULL.
+ */
 export function* liftedJoins(relation: Relation): Generator<LiftedJoins> {
   if (relation.kind === 'scan') {
     if (!relation.table.isLookup) yield { rows: relation, joins: [], restored: () => relation };

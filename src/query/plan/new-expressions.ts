@@ -1,4 +1,8 @@
-/** Builds the columns and expressions that the planner adds to a statement. */
+/**
+ * Builds the typed expressions and relations that the planner's rewrites add to a statement.
+ * Functions and operators are resolved by name, and their arguments get the same implicit casts as
+ * in the analyser. The arguments must fit an overload, or an assertion fails.
+ */
 import { assert } from '../../base/assert.ts';
 import { coerce } from '../analyse/build.ts';
 import { resolveOperator } from '../analyse/functions/operators.ts';

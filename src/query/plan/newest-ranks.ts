@@ -1,14 +1,16 @@
 /**
- * Finds scans whose rows are ranked only to keep the newest of each partition. If partitions
- * consist of whole series, such a scan needs only the last row of each series.
+ * Recognises the usual query for the latest row of each series, which ranks all rows and keeps
+ * those of the first rank. If each partition of the window consists of whole series, the scan needs
+ * to read only the last row of each series. plan-query.ts marks such scans with `lastRows`.
  *
  *     filter rank = 1
  *       window row_number() OVER (PARTITION BY dimensions ORDER BY time DESC, …)
  *         filter on dimensions, measure name and time
  *           scan
  *
- * The scan may also return rows that are not the newest, among them replaced versions. No
- * expression may be evaluated on a measure before the rank is tested, as it might fail on those.
+ * The window and the filter still run, because the scan may return further rows, including versions
+ * that a later write has replaced. An expression on a measure could fail on such a version, so the
+ * pattern applies only if none is evaluated before the rank is tested.
  */
 import { noOtherFields } from '../../base/fast-paths.ts';
 import { keepsLastRows } from '../../operators/api.ts';
@@ -25,6 +27,7 @@ const RANKS: ReadonlySet<string> = new Set(['row_number', 'rank', 'dense_rank'])
 /** The constant with which each operator is true only for the first rank. */
 const FIRST_RANK_BOUNDS: Readonly<Record<string, number>> = { '=': 1, '<=': 1, '<': 2 };
 
+/** Returns the scans for which the last row of each series is enough. */
 export function scansOfNewestRanks(root: Relation, context: PlanContext): ReadonlySet<ScanId> {
   const scans = new Set<ScanId>();
   const relation = (each: Relation): void => {
@@ -36,6 +39,7 @@ export function scansOfNewestRanks(root: Relation, context: PlanContext): Readon
   return scans;
 }
 
+/** Whether the chain of relations has the pattern in this file's header. */
 function keepsNewest({ steps, scan }: Pipeline, context: PlanContext): boolean {
   const [filter, ...below] = steps;
   const window = below.find(({ kind }) => kind === 'window' || kind === 'filter');
@@ -77,6 +81,7 @@ function keepsNewest({ steps, scan }: Pipeline, context: PlanContext): boolean {
   );
 }
 
+/** Whether the call is a rank by descending time, within partitions of whole series. */
 function ranksNewestFirst(call: WindowCall, input: KernelInput): boolean {
   const { overload, partitionBy, orderBy, filter, distinct, ...others } = call;
   // Ranks have no arguments, and ignore the frame.
@@ -84,7 +89,7 @@ function ranksNewestFirst(call: WindowCall, input: KernelInput): boolean {
   noOtherFields(rest);
   const [first] = orderBy;
   if (!RANKS.has(overload.name) || filter !== undefined || distinct || !first) return false;
-  // The time is never NULL.
+  // The position of NULLs does not matter, because the time is never NULL.
   const { expression, descending, nullsFirst: _nullsFirst, ...restOfKey } = first;
   noOtherFields(restOfKey);
   const isOfSeries = (key: Expression): boolean => {

@@ -1,7 +1,8 @@
 /**
- * Finds the windows and groupings that SQL has to compute in several passes over their rows,
- * because these do not fit in memory together. A hash of the keys assigns each partition or group
- * to one pass, so the result is the same.
+ * Finds the windows and groupings whose rows do not fit in DuckDB's memory together, so that the
+ * generated SQL has to compute them in several *passes*. A hash of the keys assigns each partition
+ * or group to exactly one pass, so the result is the same. physical/choose/choose-sql.ts calls this
+ * file once it has estimated the rows of each scan.
  *
  *     aggregate                          runs once, over the rows of all passes
  *       filter step < 0               ┐
@@ -31,6 +32,7 @@ import { columnResolver, type Pipeline, pipelineOf, type Step } from './pipeline
 import { conjunctsOf } from './predicate.ts';
 import { scansOf } from './scan-plan.ts';
 
+/** Describes how one relation is computed in several passes. */
 export interface Passes {
   /** What each pass computes, and its columns. */
   readonly relation: Relation;
@@ -52,13 +54,19 @@ export type PlannedPasses = ReadonlyMap<Relation, Passes>;
 export interface PassSizes {
   /** The memory limit of the engine that runs the statement. */
   readonly engineBytesMax: number;
-  /** The estimated number of rows that SQL reads, by scan. Kernels have no entry. */
+  /**
+   * The estimated number of rows that SQL reads from each scan. Scans that return aggregated groups
+   * instead of rows have no entry.
+   */
   readonly rows: ReadonlyMap<ScanId, number>;
 }
 
-/** DuckDB sorts the input of a window if it is up to about twice this multiple of its memory. */
+/**
+ * The input of a window in one pass may be this many times as large as DuckDB's memory. That is
+ * about half of what DuckDB can sort by spilling to disk.
+ */
 const SPILL_FACTOR = 4;
-/** The assumed sizes of a row's sort key, and of its values. */
+/** The assumed size of a row's sort key. The next three are the assumed sizes of its values. */
 const ROW_BYTES = 24;
 const NUMBER_BYTES = 8;
 const DIMENSION_BYTES = 24;
@@ -85,7 +93,10 @@ const COLLECTING: ReadonlyMap<string, number> = new Map([
 ]);
 /** The memory for each value of any other aggregate with an ORDER BY. */
 const SORTED_VALUE_BYTES = 128;
-/** In a window, each value is in the frames of several rows, and on each level of a segment tree. */
+/**
+ * The factor on that memory in a window, where each value is in the frames of several rows, and on
+ * each level of a segment tree.
+ */
 const COPIES_IN_WINDOW = 8;
 /** The memory for each row of a window that counts distinct values or keeps the n best. */
 const WINDOW_STATE_BYTES = 512;
@@ -102,6 +113,7 @@ const REPEATABLE: ReadonlySet<Relation['kind']> = new Set([
   'set',
 ]);
 
+/** Returns the relations that need several passes. Those below such a relation are not examined. */
 export function planPasses(root: Relation, sizes: PassSizes): PlannedPasses {
   const planned = new Map<Relation, Passes>();
   // Sub-queries are not searched, because they may run once for each row of an outer query.
@@ -126,7 +138,10 @@ function uncorrelatedInputs(relation: Relation): readonly Relation[] {
   return [...ctes.map((cte) => cte.relation), relation.input];
 }
 
-/** Returns undefined if the values that the aggregates keep fit in half of the engine's memory. */
+/**
+ * Returns undefined if the values that the aggregates keep fit in half of the engine's memory, or
+ * if the grouping cannot be divided into passes.
+ */
 function passesOfGroups(grouping: RelationOf<'aggregate'>, sizes: PassSizes): Passes | undefined {
   const { input, keys, sets, aggregates, groupings } = grouping;
   const rowBytes = sumOf(aggregates, keptBytesOf);
@@ -135,7 +150,8 @@ function passesOfGroups(grouping: RelationOf<'aggregate'>, sizes: PassSizes): Pa
   const rows = sumOf(scansOf(input), ({ scan }) => sizes.rows.get(scan) ?? 0);
   if (rows <= rowsMax || !isRepeatable(input)) return undefined;
   const columns = [...keys, ...[...aggregates, ...groupings].map(({ column }) => column)];
-  // The copy is lowered as it is, whereas the original is replaced by the passes.
+  // The original relation is the key by which the SQL generator finds these passes. Each pass gets
+  // a copy, which is not in that map and is therefore translated normally.
   return { relation: { ...grouping }, columns, input, keys: keys.map(({ id }) => id), rowsMax };
 }
 
@@ -157,6 +173,7 @@ function keptInWindow(call: WindowCall): number {
   return distinct || keepsBest || overload.name === 'approx_distinct' ? WINDOW_STATE_BYTES : 0;
 }
 
+/** Whether the relation returns the same rows each time, as it must if every pass evaluates it. */
 function isRepeatable(root: Relation): boolean {
   let isSame = true;
   walk(root, {
@@ -171,14 +188,20 @@ function isRepeatable(root: Relation): boolean {
   return isSame;
 }
 
-/** DuckDB computes windows without an order, and the first rows of partitions, by grouping. */
+/**
+ * Whether DuckDB sorts the rows for these windows. It groups them instead if no window has an ORDER
+ * BY, or if only the first rows of each partition are kept.
+ */
 function needsSort({ steps }: Pipeline): boolean {
   const calls = callsOf(steps);
   if (calls.every(({ orderBy }) => orderBy.length === 0)) return false;
   return calls.length > 1 || !keepsFirstRows(steps);
 }
 
-/** Returns undefined if the windows fit in memory, or have no dimension in common. */
+/**
+ * Returns undefined if the windows fit in memory, or if there is no dimension or measure name by
+ * which all of them are partitioned.
+ */
 function passesOfWindows({ steps, scan }: Pipeline, sizes: PassSizes): Passes | undefined {
   const columnOf = columnResolver(steps);
   const calls = callsOf(steps);
@@ -247,6 +270,7 @@ function bytesOf({ type: { kind } }: Pick<Column, 'type'>): number {
   return isVariable ? VARIABLE_BYTES : NUMBER_BYTES;
 }
 
+/** Returns the columns that the top of the pipeline returns. */
 function columnsOf({ steps, scan }: Pipeline): readonly Column[] {
   const columns: Column[] = [];
   for (const step of steps) {

@@ -1,10 +1,14 @@
-/** Finds chains of filters, computed columns and windows over one scan. */
+/**
+ * Recognises a *pipeline*: a chain of filters, projections, computed columns and windows over one
+ * scan, without sub-queries. passes.ts and newest-ranks.ts look for patterns of window functions in
+ * such chains.
+ */
 import { anyWithin, expressionsOf, subqueryOf } from '../analyse/tree.ts';
 import type { ColumnId, Expression, Relation, RelationOf, Scan } from '../analyse/typed.ts';
 import { addDefinitions, resolved } from './kernel-input.ts';
 import { keyTextOf } from './typed-keys.ts';
 
-/** A relation that computes the rows of each partition from those of the same partition. */
+/** One relation of a pipeline. */
 export type Step = RelationOf<'filter' | 'project' | 'extend' | 'window'>;
 
 /** Steps over a scan, from the top down. */
@@ -31,8 +35,9 @@ function isStep(relation: Relation): relation is Step {
 }
 
 /**
- * Returns a function that finds the column for which an expression is another name. For a typed
- * key, that is the dimension with its text.
+ * Returns a function that follows aliases: given an expression, it returns the column that the
+ * expression merely renames, or undefined if it computes something. A typed key, such as an integer
+ * id, resolves to the dimension that stores its text (typed-keys.ts).
  */
 export function columnResolver(steps: readonly Step[]) {
   const definitions = new Map<ColumnId, Expression>();

@@ -1,9 +1,20 @@
 /**
- * Plans an analysed query. A plan is the query's tree with unused parts removed, and a description
- * of what each scan must read.
+ * The entry point of the logical planner. It turns an analysed query into a plan: the query's tree
+ * of relations after all rewrites, and a description of what each scan must read.
+ * execute/prepare/plan-statement.ts calls it, and physical/ then chooses how the plan runs.
  *
- *   planQuery()   chooses kernels where they fit, and decides whether the result needs SQL at all
- *   sqlPlan()     the remaining SQL plan, once it is known which of the kernels will run
+ * planQuery() takes these steps:
+ *
+ *     1. bring equivalent spellings into one form       normalize/, typed-keys.ts
+ *     2. remove unused columns                          trim.ts
+ *     3. push conditions down to the scans              scan-plan.ts
+ *     4. keep whole time series out of joins            point-interpolation.ts
+ *     5. replace aggregations with kernels              choose-kernels.ts
+ *     6. see whether the result needs DuckDB at all     direct.ts
+ *
+ * A kernel is a loop that filters and aggregates the rows of a scan without DuckDB. Whether one
+ * runs depends on the data, so the physical planner decides that. It then calls sqlPlan() for the
+ * part of the query that is left to DuckDB.
  */
 
 import { runSteps, type Steps } from '../../base/concurrency/steps.ts';
@@ -32,11 +43,14 @@ export interface QueryPlan {
   readonly scans: readonly ScanPlan[];
   /** The highest id of a column. */
   readonly lastColumn: number;
-  /** Present if the result is that of the plan's only kernel. */
+  /** Present if the result can be made from the groups of the plan's only kernel, without SQL. */
   readonly direct?: DirectResult;
-  /** Present if the result is raw rows of the plan's only scan. */
+  /** Present if the result can be made from the rows of the plan's only scan, without SQL. */
   readonly directRows?: DirectRows;
-  /** Present if the relations hold another statement's constants. Substitutes this statement's. */
+  /**
+   * Present if the plan comes from the plan cache. Its relations then still hold the constants of
+   * an earlier statement, and this function replaces those with the current statement's.
+   */
   readonly rewrite?: (expression: Expression) => Expression;
 }
 
@@ -48,6 +62,9 @@ export function planQuery(query: Query, context: PlanContext): QueryPlan {
   return runSteps(planQueryInSteps(query, context));
 }
 
+/**
+ * Like planQuery(), but yields between steps, so that a long statement does not block the thread.
+ */
 export function* planQueryInSteps(query: Query, context: PlanContext): Steps<QueryPlan> {
   const outputs = query.columns.map((output) => output.column);
   let { lastColumn } = query;
@@ -87,9 +104,11 @@ export function* planQueryInSteps(query: Query, context: PlanContext): Steps<Que
 }
 
 /**
- * Returns the SQL plan for the case that only these kernels run; the others are replaced by row
- * scans. With `exactScans`, scans return only rows that match their plans, so SQL need not evaluate
- * those conditions again.
+ * Returns the plan from which SQL is generated if only the kernels of the scans in `running` run.
+ * The aggregations of all other kernels are restored, and their scans return rows.
+ *
+ * `exactScans` promises that each scan returns only the rows that match its pruning conditions.
+ * Those conditions are then removed from the SQL.
  */
 export function sqlPlan(
   { relation, outputs, scans, lastColumn, rewrite }: QueryPlan,
@@ -111,7 +130,8 @@ export function sqlPlan(
   const plans = scans.map((plan): ScanPlan => {
     if (running?.has(plan.scan)) return plan;
     const { kernel: _, input, top, ...rows } = plan;
-    // The first rows can be searched only if the scan evaluates all conditions.
+    // A scan may return just the first rows of a limited sort only if it evaluates all conditions
+    // itself. Otherwise SQL could discard those rows, and need others.
     const isSearched = exactScans && input && top;
     const all = isSearched ? readFilters(input, context, isTopByTime(top)) : undefined;
     const mayFilter = input !== undefined && context.fastPaths.allows('scan_filters');
@@ -128,7 +148,10 @@ export function sqlPlan(
   return { relation: needed, outputs, scans: plans, lastColumn };
 }
 
-/** Returns the plan with an equivalent relation, without the parts that this does not use. */
+/**
+ * Applies a rewrite to the plan's tree, and removes the columns that are unused afterwards. Returns
+ * the same plan if `rewrite` returns the same relation.
+ */
 export function rewritten(
   plan: QueryPlan,
   rewrite: (relation: Relation, newColumn: NewColumn) => Relation,

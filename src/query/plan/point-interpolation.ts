@@ -1,7 +1,11 @@
 /**
- * Keeps a time series out of a join whose rows each need its value at one time. SQL would copy the
- * whole series into every row. The join gets the number of the series' row instead, and an ASOF
- * join then finds the *piece* of the series that has the two points around the time:
+ * Speeds up queries that join rows with a time series, and interpolate that series at one time for
+ * each row. DuckDB would copy the whole series into every joined row. plan-query.ts applies this
+ * rewrite, which avoids the copies.
+ *
+ * The rows with the series are numbered, and the join passes on only that number. Each series is
+ * cut into *pieces* of two adjacent points. An ASOF join then finds the piece around each row's
+ * time, and the function is called on that piece:
  *
  *     interpolate_linear(curve, time)            interpolate_linear(piece, time)
  *       join                             ──►       asof join  by number, time >= start
@@ -32,23 +36,28 @@ import { BIGINT, type SqlType, TIMESTAMP } from '../analyse/types.ts';
 import { aggregateOf, columnOf, type NewColumn, operationOf, unnested } from './new-expressions.ts';
 import type { PlanContext } from './plan-context.ts';
 
-/** A spline depends on all points of its series. */
+/** The functions that need only the two points around the time. A spline needs all points. */
 const LOCAL: ReadonlySet<string> = new Set([
   'interpolate_linear',
   'interpolate_locf',
   'interpolate_fill',
 ]);
 
-/** The CTEs of a statement have lower numbers. */
+/** The ids of the added CTEs start here, above those of the statement's own CTEs. */
 const CTE_BASE = 1_000_000;
 
+/**
+ * An internal SQL function that cuts a series into pieces, each with the time at which it starts.
+ */
 const [PIECES] = scalars({
   'pieces<T>(timeseries(T)) -> array(row(start timestamp, piece timeseries(T)))': {
     doc: 'An empty piece for the times before the first point, and each point with the next one.',
     lower: sql(([series]) => {
       const points = `list_filter(${series}, lambda p: p."value" IS NOT NULL)`;
       const zipped = `list_zip(${points}, list_slice(${points}, 2, -1))`;
-      // The NULL with which list_zip() pads has the time of another point.
+      // Points with the same time as the next one are dropped. list_zip() pads the last pair with
+      // NULL, which is tested explicitly because its `time` field can read as that of another
+      // point.
       const pairs = `list_filter(${zipped}, lambda p: p[2] IS NULL OR p[1]."time" <> p[2]."time")`;
       const piece = `CASE WHEN p[2] IS NULL THEN [p[1]] ELSE [p[1], p[2]] END`;
       const pieces = `list_transform(${pairs}, lambda p: {'start': p[1]."time", 'piece': ${piece}})`;
@@ -60,7 +69,10 @@ const [PIECES] = scalars({
 
 type Call = ExpressionOf<'call'>;
 
-/** Returns the same relation if it has no such calls. Sub-queries are left as they are. */
+/**
+ * Rewrites the calls described above. Returns the same relation if it has none. Sub-queries are
+ * left as they are.
+ */
 export function withPointInterpolation(
   root: Relation,
   { fastPaths }: PlanContext,
@@ -88,7 +100,10 @@ class Pieces {
   readonly ctes: Cte[] = [];
   readonly #newColumn: NewColumn;
   readonly #rewriteOther: (relation: Relation) => Relation;
-  /** For each series of a numbered side: its CTE, the number, and its own copy in the CTE. */
+  /**
+   * For each series column that was moved into a CTE: that CTE, the column with the row number, and
+   * a copy of the series, from which the pieces are cut.
+   */
   readonly #numbered = new Map<ColumnId, { cte: CteId; number: Column; copy: Column }>();
 
   constructor(newColumn: NewColumn, rewriteOther: (relation: Relation) => Relation) {
@@ -120,7 +135,10 @@ class Pieces {
     return { ...replaced, input };
   }
 
-  /** Returns the input with the piece that the call needs. */
+  /**
+   * Adds the ASOF join that finds the call's piece to `whole`. Returns the join and the column with
+   * the piece, or undefined if the series does not come from a side of a join.
+   */
   #joined(whole: Relation, { arguments: [series, time] }: Call) {
     if (series?.kind !== 'column') return undefined;
     const input = this.#numbered.has(series.column) ? whole : this.#number(whole, series.column);
@@ -156,7 +174,11 @@ class Pieces {
     return { input: join, piece: columnOf(piece) };
   }
 
-  /** Moves the side of a join that has the series into a CTE, whose rows are numbered. */
+  /**
+   * Moves the side of a join that produces the series into a CTE, whose rows are numbered.
+   * `isJoined` says whether the recursion has passed a join. If it finds no such side, nothing is
+   * added to `#numbered`.
+   */
   #number(relation: Relation, series: ColumnId, isJoined = false): Relation {
     const outputs = isJoined ? outputsOf(relation) : undefined;
     if (!outputs?.some(({ id }) => id === series)) {
@@ -193,6 +215,7 @@ class Pieces {
   }
 }
 
+/** Whether the relation passes on all columns of its input. */
 function keepsColumns(relation: Relation): relation is RelationOf<'filter' | 'extend' | 'window'> {
   return relation.kind === 'filter' || relation.kind === 'extend' || relation.kind === 'window';
 }
@@ -206,11 +229,14 @@ const EAGER: ReadonlySet<Expression['kind']> = new Set([
   'not',
 ]);
 
-/** `isGuarded` says that a CASE or the like may avoid the call in some rows. */
+/**
+ * Whether the call interpolates at a single time that can be computed ahead of the call.
+ * `isGuarded` says that a CASE or the like may skip the call in some rows.
+ */
 function isAtOneTime(call: Expression, isGuarded: boolean): call is Call {
   if (call.kind !== 'call' || !LOCAL.has(call.overload.name)) return false;
   const time = call.arguments[1]!;
-  // The time is then computed for all rows, so it must not fail in those that avoid the call.
+  // The rewrite computes the time for all rows, so it must not fail in those that skip the call.
   const mayFail = (each: Expression): boolean =>
     each.kind === 'operation'
       ? each.type.kind !== 'timestamp'
@@ -219,7 +245,10 @@ function isAtOneTime(call: Expression, isGuarded: boolean): call is Call {
   return time.type.kind === 'timestamp' && !anyWithin(time, isGuarded ? mayFail : isFixed);
 }
 
-/** Returns undefined for joins, and for relations that have no time series. */
+/**
+ * Returns the columns of the relation. Returns undefined if they come straight from a join, a scan
+ * or the like, rather than from a projection, grouping, set operation or CTE.
+ */
 function outputsOf(relation: Relation): readonly Column[] | undefined {
   if (relation.kind === 'project' || relation.kind === 'distinct') return relation.columns;
   if (relation.kind === 'cte-scan' || relation.kind === 'set') return ownColumnsOf(relation);

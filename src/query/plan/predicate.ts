@@ -1,11 +1,16 @@
 /**
- * Derives simple pruning predicates from conditions. Each compares a column with constants:
+ * Derives pruning predicates from conditions. Pruning means that a scan skips data that cannot
+ * match, without reading it. A predicate compares one column with constants, in one of two forms:
  *
  *   range    `from <= column < until`, for times or numbers rounded down; either end may be absent
  *   one-of   the column equals one of these strings
  *
  * Every row that satisfies the condition also satisfies the predicate, but not the reverse. No
  * predicate holds for NULL, so scan-plan.ts can also push them down through outer joins.
+ *
+ * For example, `host = 'a' OR (host = 'b' AND cpu > 90)` yields "host is one of 'a', 'b'". If the
+ * predicates say exactly what a condition says and the scan enforces them, the condition is
+ * *decided*, and nothing has to evaluate it again.
  */
 
 import { narrowed, type TimeRange } from '../../operators/api.ts';
@@ -40,6 +45,7 @@ export function equalityOf(expression: Expression): ColumnEquality | undefined {
   return { left: left.column, right: right.column };
 }
 
+/** Returns predicates that hold in every row for which the condition is true. There may be none. */
 export function predicatesOf(
   expression: Expression,
   context: PlanContext,
@@ -103,7 +109,10 @@ export function sourcesOf({ columns }: Scan): ReadonlyMap<ColumnId, ColumnRef> {
   return new Map(columns.map(({ column, source }) => [column.id, source]));
 }
 
-/** Whether a scan with these columns enforces the condition by its `predicates`. */
+/**
+ * Whether a scan that enforces `predicates`, the ones derived from this condition, makes the
+ * condition redundant. Scans enforce no predicates on measures.
+ */
 export function isDecided(
   condition: Expression,
   predicates: readonly SimplePredicate[],
@@ -140,13 +149,16 @@ function comparison(compared: Compared, context: PlanContext): readonly SimplePr
   if (typeof value === 'bigint' && (type.kind === 'timestamp' || type.kind === 'bigint')) {
     range = timesWhere(operator, value);
   } else if (type.kind === 'double' && typeof value === 'number' && Math.abs(value) < 2 ** 53) {
+    // The range is on the value rounded down, so `x > 1.5` must include 1, and `x < 1.5` too.
     const orEqual = operator === '<' || operator === '>' ? (`${operator}=` as const) : operator;
     range = timesWhere(orEqual, BigInt(Math.floor(value)));
   }
   return range ? [{ kind: 'range', column, ...range }] : [];
 }
 
-/** Returns the times for which the comparison is true, if they are a range. */
+/**
+ * Returns the range of times or integers `x` for which `x operator nanos` is true, if it is one.
+ */
 export function timesWhere(operator: Comparison, nanos: bigint): TimeRange | undefined {
   switch (operator) {
     case '=':
@@ -189,8 +201,10 @@ export function union(
   });
 }
 
+/** The empty range from which a union starts. Its ends lie beyond all 64-bit values. */
 const NEVER = { from: 2n ** 64n, until: -(2n ** 64n) };
 
+/** Returns the smallest range that includes both. */
 function widened({ from: a, until: c }: TimeRange, { from: b, until: d }: TimeRange): TimeRange {
   if (a !== undefined && b !== undefined && c !== undefined && d !== undefined) {
     return { from: a < b ? a : b, until: c > d ? c : d };

@@ -1,12 +1,14 @@
 /**
- * Prints a plan for EXPLAIN: the tree of relations, each indented under the one that reads it.
+ * Prints a logical plan for EXPLAIN (physical/explain/explain.ts): the tree of relations, each
+ * indented under the one that reads it. `$7` stands for the computed column with the id 7.
  *
  *     Sort [$7 DESC] limit 10
  *       Aggregate [host, $5] avg(cpu)
  *         Filter (measure_name = 'metrics')
  *           Scan 1 "iot"."sensors" [host, time, cpu]
  *
- * The relations that a kernel computes are listed under a line such as `Tile kernel 1`.
+ * A kernel is a loop that filters and aggregates the rows of a scan without DuckDB. The relations
+ * that it computes are listed under a line such as `Tile kernel 1`.
  */
 import { inputsOf, operandsOf } from '../analyse/tree.ts';
 import type {
@@ -108,12 +110,13 @@ function printSortKey({ expression, descending }: SortKey, names: ColumnNames): 
   return printExpression(expression, names) + (descending ? ' DESC' : '');
 }
 
-/**
- * Prints expressions for EXPLAIN: similar to SQL, with the names of stored columns, and with `$n`
- * for computed values. The text is for people, and is not parsed again.
- */
+/** The names of the stored columns, by id. */
 export type ColumnNames = ReadonlyMap<ColumnId, string>;
 
+/**
+ * Prints an expression for EXPLAIN: similar to SQL, with the names of stored columns, and with `$n`
+ * for computed ones. The text is for people, and is not parsed again.
+ */
 export function printExpression(expression: Expression, names: ColumnNames): string {
   const print = (each: Expression): string => printExpression(each, names);
   switch (expression.kind) {

@@ -1,6 +1,7 @@
 /**
- * Plans a statement's scans: which columns each must read, and which rows it can skip. Simple
- * predicates are pushed down from conditions to the scans that they can prune.
+ * Plans a statement's scans: which columns each must read, and which rows it can skip (predicate
+ * pushdown). plan-query.ts calls pushDown() on the whole tree, and then planScan() for each scan. A
+ * *predicate* is a range or a list of values for one column (predicate.ts).
  *
  * A column has the same id in all relations, so a predicate applies to every relation that has the
  * column. It can be pushed through these relations:
@@ -16,13 +17,15 @@
  *
  * A range on a computed `bin(t, width)` also restricts `t` to the whole bins that start in it.
  *
- * A condition `a.k = b.k` applies the predicates on either column to the other as well, and
- * its values if they are known (join-keys.ts). A window of time does the same for ranges.
+ * A condition `a.k = b.k` applies the predicates on either column to the other as well. If all
+ * values of one column are known, they restrict the other (join-keys.ts). A condition that limits
+ * the distance between two times carries a range on one of them over to the other (time-bands.ts).
  *
  * Other conditions are pushed down unchanged, but not as far, because they may be true for NULL:
  * through filters, projections, DISTINCT, inner joins, and to the preserved side of an outer join.
  *
- * The conditions also stay in the tree, so the result is correct without any pushdown.
+ * This file does not change the tree. sqlPlan() in plan-query.ts later removes the conditions that
+ * a scan enforces.
  */
 
 import { assertNever } from '../../base/assert.ts';
@@ -79,28 +82,35 @@ export interface ScanColumnPlan {
 }
 
 /**
- * What a scan has to read. Every row that the statement needs satisfies all conditions here. A scan
- * may return other rows, too.
+ * What a scan has to read. Every row that the statement needs satisfies all conditions here. The
+ * scan need not apply all of them, so it may return other rows, too.
  */
 export interface ScanPlan {
   readonly scan: ScanId;
   readonly table: TableRef;
   readonly columns: readonly ScanColumnPlan[];
-  /** A range of time and lists of values, from which the bounds of the scan are derived. */
+  /**
+   * The time range, and the values of dimensions and of the measure name, to which the scan is
+   * limited.
+   */
   readonly pruning: Filters;
   /** The row conditions, from which `filters` are derived if SQL reads the rows. */
   readonly input?: KernelInput | undefined;
   /** Conditions that the scan also evaluates, where that is faster than leaving them to SQL. */
   readonly filters?: Filters;
   /**
-   * Present if only the first rows in this order are needed, of those that satisfy all conditions.
+   * Present if a sort with a LIMIT needs only the first rows in this order, among those that
+   * satisfy all conditions.
    */
   readonly top?: TopRows<ColumnRef> | undefined;
   /** Present if a window needs only the last row of each series (newest-ranks.ts). */
   readonly lastRows?: true;
-  /** Present if the scan returns the groups of this kernel instead of the table's rows. */
+  /** Present if a kernel aggregates the rows without SQL. The scan then returns its groups. */
   readonly kernel?: ChosenKernel;
-  /** Present if PromQL reads the scan, by series. Those that fail a filter may be left out. */
+  /**
+   * Present if PromQL reads the scan, series by series. The scan may omit the series that fail one
+   * of these filters.
+   */
   readonly seriesFilters?: readonly SeriesFilter[];
 }
 
@@ -159,9 +169,13 @@ interface Demand {
 
 /** Maximum limit of a sort for which the scan searches the first rows. */
 const TOP_ROWS_MAX = 100_000n;
-/** The types of measures whose order is that of their values as doubles, except for ties. */
+/**
+ * The types of measures by which a scan can search for the first rows. It compares them as doubles,
+ * which keeps their order, although distinct values may become equal.
+ */
 const RANKED_TYPES: ReadonlySet<string> = new Set(['double', 'bigint', 'timestamp']);
 
+/** The demand without constraints: all rows are needed. */
 const EVERYTHING: Demand = {
   predicates: [],
   equalities: [],
@@ -176,6 +190,7 @@ export interface ScanDemand {
   readonly top?: TopRows<ColumnRef>;
 }
 
+/** Returns, for each scan, the constraints that the relations above it put on its rows. */
 export function pushDown(
   relation: Relation,
   context: PlanContext,
@@ -185,6 +200,7 @@ export function pushDown(
   return pusher.scans;
 }
 
+/** Walks from the root to the scans, and passes each relation the demand on its rows. */
 class Pusher {
   readonly scans = new Map<ScanId, ScanDemand>();
   readonly #context: PlanContext;
@@ -211,6 +227,7 @@ class Pusher {
         return;
       case 'with':
         this.push(relation.input, demand);
+        // A CTE can be used by later ones, so all its uses are known only after those.
         for (const { cte, relation: body } of relation.ctes.toReversed()) {
           this.push(body, { ...EVERYTHING, predicates: union(this.#uses.get(cte) ?? []) });
         }
@@ -278,7 +295,10 @@ class Pusher {
     this.push(right, renamed(demand, columns, rightColumns));
   }
 
-  /** A limited sort whose first key is the time or a number needs only a few rows of its scan. */
+  /**
+   * Conditions above a LIMIT or OFFSET must not be pushed below it. But if a limited sort reads one
+   * scan, and its first key is the time or a number, the scan needs only its first few rows.
+   */
   #sort(sort: RelationOf<'sort'>, demand: Demand): void {
     const { kind: _kind, input, keys, limit, offset, ...rest } = sort;
     noOtherFields(rest);
@@ -301,6 +321,7 @@ class Pusher {
     }
   }
 
+  /** Returns the demand with a further condition, and with the predicates that follow from it. */
   #and(demand: Demand, condition: Expression): Demand {
     const conjuncts = conjunctsOf(condition);
     return {
@@ -327,6 +348,8 @@ class Pusher {
     const leftPreserved = type === 'left' || type === 'full';
     const rightPreserved = type === 'right' || type === 'full';
     const on = condition === undefined ? [] : conjunctsOf(condition);
+    // Conditions from above the join may be true for NULL, so they must not reach a side that the
+    // join fills with NULL. Those of ON must not reach a side whose rows it preserves.
     const conditionsOf = (isPreserved: boolean, isOtherPreserved: boolean) => {
       if (isPreserved) return isOtherPreserved ? [] : demand.conditions;
       return isOtherPreserved ? on : both.conditions;
@@ -345,6 +368,7 @@ class Pusher {
     });
   }
 
+  /** Adds the time ranges that follow from conditions such as `b BETWEEN a - 5m AND a`. */
   #withBands(demand: Demand): Demand {
     if (!this.#context.fastPaths.allows('band_joins')) return demand;
     const ranges = bandRanges(bandsOf(demand.conditions, this.#context), closed(demand));
@@ -369,7 +393,10 @@ class Pusher {
   }
 }
 
-/** Returns what a scan can skip because of its conditions, and those that it does not enforce. */
+/**
+ * Returns the filters by which a scan skips rows, and the conditions that these do not enforce. The
+ * plan cache uses this to plan a scan again with other constants.
+ */
 export function pruningAndRest(
   { conditions, sources }: KernelInput,
   context: PlanContext,
@@ -387,7 +414,10 @@ export function pruningAndRest(
   return { skipped: pruning(sources, closed({ predicates, equalities })), rest };
 }
 
-/** Returns the predicates, and those that column equalities imply. */
+/**
+ * Returns the predicates together with those that the equalities of columns imply (their transitive
+ * closure), merged into one for each column and kind.
+ */
 function closed({
   predicates,
   equalities,
@@ -405,6 +435,7 @@ function closed({
   return mergePredicates(all);
 }
 
+/** Returns a demand that has only the predicates on these columns. */
 function onlyOn(demand: Demand, columns: ReadonlySet<ColumnId>): Demand {
   const predicates = closed(demand).filter((predicate) => columns.has(predicate.column));
   return { ...EVERYTHING, predicates };
@@ -429,6 +460,7 @@ function partitionColumns(window: RelationOf<'window'>): ReadonlySet<ColumnId> {
   return new Set(first.filter((key) => others.every((keys) => keys.includes(key))));
 }
 
+/** Translates the predicates on the columns of a set operation to the columns of one branch. */
 function renamed(demand: Demand, columns: readonly Column[], branch: readonly ColumnId[]): Demand {
   const predicates = closed(demand).flatMap((predicate) => {
     const at = columns.findIndex((column) => column.id === predicate.column);

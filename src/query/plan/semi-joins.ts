@@ -1,6 +1,10 @@
 /**
- * Recognises a grouping that a kernel could compute but for conditions `string IN (sub-query)`. Each
- * sub-query becomes a kernel of its own, whose groups are its distinct strings:
+ * Lets a kernel compute a grouping that has conditions of the form `string IN (sub-query)`, which
+ * are semi-joins. A kernel is a loop that filters and aggregates the rows of a scan without DuckDB.
+ * choose-kernels.ts tries this file if the grouping has no ordinary kernel.
+ *
+ * Each sub-query becomes a kernel of its own, whose groups are its distinct strings. The main
+ * kernel gets a filter that looks for each row's string among them:
  *
  *     aggregate [service]  count(*)                         kernel 1   keys service
  *       filter visitor IN (SELECT visitor … WHERE …)  ──►              rows: visitor in scan 2
@@ -20,6 +24,7 @@ export interface JoinedKernel {
   readonly subqueries: readonly PlannedKernel[];
 }
 
+/** Returns undefined unless the relation is such a grouping, and kernels can compute all of it. */
 export function joinedKernel(relation: Relation, context: PlanContext): JoinedKernel | undefined {
   const grouping = context.fastPaths.allows('semi_joins') ? groupingOf(relation) : undefined;
   const input = grouping && KernelInput.of(grouping.input);
@@ -27,7 +32,8 @@ export function joinedKernel(relation: Relation, context: PlanContext): JoinedKe
   const joins = input.conditions.flatMap((condition) => joinOf(condition, input, context) ?? []);
   if (joins.length === 0) return undefined;
   const others = without(grouping.input, new Set(joins.map(({ condition }) => condition)));
-  // The other conditions are evaluated first, so they must not rely on the join as a guard.
+  // The kernel evaluates the other conditions before the IN, and so for rows that the IN might have
+  // excluded. They must therefore not be able to fail.
   const planned = kernelOf({ ...grouping, input: others }, context, false);
   if (planned === undefined) return undefined;
   const rowFilters = [...planned.kernel.rowFilters, ...joins.map(({ filter }) => filter)];
@@ -37,6 +43,7 @@ export function joinedKernel(relation: Relation, context: PlanContext): JoinedKe
   };
 }
 
+/** If the condition is `string IN (sub-query)`, returns its filter and the sub-query's kernel. */
 function joinOf(condition: Expression, input: KernelInput, context: PlanContext) {
   if (condition.kind !== 'quantified') return undefined;
   const {

@@ -1,16 +1,16 @@
 /**
- * Prepares a DELETE or UPDATE that has sub-queries. A mutation evaluates its condition for one
- * object at a time, in SQL that can read only local files. So all that does not depend on the
- * changed row is computed beforehand, into one file (analyse/statements/spooled-rows.ts):
+ * Prepares a DELETE or UPDATE that has sub-queries. Such a statement evaluates its condition for
+ * one object (a Parquet file of the table) at a time, in SQL that can read only local files. So the
+ * parts of the sub-queries that do not depend on the changed row are computed beforehand, and
+ * written to one temporary *spool file* (analyse/statements/spooled-rows.ts):
  *
  *     DELETE FROM t WHERE EXISTS (SELECT 1 FROM s WHERE s.time = t.time AND s.x > 0)
  *
- *     once             SELECT time FROM s WHERE x > 0                             ──► file
- *     for each object  … WHERE EXISTS (SELECT 1 FROM file WHERE file.time = t.time)
- *                        AND t.time BETWEEN the first time in the file AND the last
- *
  * One query computes all such parts, so that they share a snapshot. It is their UNION ALL, in which
- * each part has columns of its own, and a mark that is true in its rows.
+ * each part has columns of its own, and a boolean *mark* column that is true in its rows.
+ *
+ * execute/prepare/plan-statement.ts calls spoolSubqueries(). statements/mutate/spool-file.ts writes
+ * the file, and adds the bounds on the time.
  */
 
 import { validation } from '../../base/errors.ts';
@@ -30,20 +30,21 @@ import { scansOf } from './scan-plan.ts';
 import { trim } from './trim.ts';
 
 interface SpooledChange {
-  /** Its result is the content of the file, and the names of its columns are those there. */
+  /** The query that fills the file. Its column names are those of the file. */
   readonly query: AnalysedQuery;
   /** The statement, whose sub-queries read only the file. */
   readonly change: AnalysedChange;
 }
 
-/** Rows for the file. `name` is that of the column there. */
+/** A relation whose rows go into the file. `name` is the name of a column in the file. */
 interface Part {
   readonly relation: Relation;
   readonly columns: readonly { readonly column: Column; readonly name: string }[];
 }
 
 /**
- * Returns undefined if the statement needs no other rows than those that it changes. Throws
+ * Splits the statement into the query that fills the file, and a statement that reads it. Returns
+ * undefined if the statement needs no other rows than those that it changes. Throws
  * ValidationException if it has too many sub-queries.
  */
 export function spoolSubqueries(change: AnalysedChange): SpooledChange | undefined {
@@ -52,6 +53,7 @@ export function spoolSubqueries(change: AnalysedChange): SpooledChange | undefin
   const target = targetOf(change.rows);
   const computed = new Map<ScanId, Relation>();
 
+  // Replaces each largest independent subtree with a read of its own rows from the file.
   const spooled = (relation: Relation): Relation => {
     if (relation.kind === 'single-row') return relation;
     if (!isIndependent(relation)) return mapInputs(withEarlyFilter(relation), spooled);
@@ -61,6 +63,7 @@ export function spoolSubqueries(change: AnalysedChange): SpooledChange | undefin
     computed.set(scan.scan, { kind: 'extend', input: relation, additions });
     return { kind: 'filter', input: scan, condition: columnOf(mark) };
   };
+  // Descends to the scan of the changed table, which stays, and spools the sub-queries on the way.
   const own = (relation: Relation): Relation =>
     mapInputs(relation, (each) =>
       ('input' in relation && each === relation.input ? own : spooled)(each),
@@ -98,7 +101,10 @@ function isIndependent(relation: Relation): boolean {
   return !refersTo(relation, (column) => !made.has(column));
 }
 
-/** Moves the conditions that need no outer column into a filter of their own, below the others. */
+/**
+ * Moves the conditions that need no outer column into a filter of their own, below the others. That
+ * filter is independent, so it is applied before the rows are written to the file.
+ */
 function withEarlyFilter(relation: Relation): Relation {
   if (relation.kind !== 'filter' || !isIndependent(relation.input)) return relation;
   const { input } = relation;
@@ -115,7 +121,10 @@ function withEarlyFilter(relation: Relation): Relation {
   return { kind: 'filter', input: { kind: 'filter', input, condition: early }, condition };
 }
 
-/** Returns all columns that are made within the relation. Trimming leaves those that are read. */
+/**
+ * Returns all columns that the relation or its inputs produce. trim() later removes those that the
+ * statement does not read.
+ */
 function columnsIn(root: Relation): readonly Column[] {
   const columns = new Map<ColumnId, Column>();
   walk(root, {
@@ -164,11 +173,14 @@ function idsOf(columns: readonly { readonly column: Column }[]): readonly Column
 
 // --- pruning by time ---
 
-/** Spooled times that limit those of the changed rows. */
+/** A column of times in the file that limits the times of the changed rows. */
 interface TimeBound {
   /** SQL for the times, over the columns of the file. */
   readonly text: string;
-  /** With `min`, no changed row is earlier than the first of them. With `max`, none is later. */
+  /**
+   * With `min`, no changed row is earlier than the least of these times. With `max`, none is later
+   * than the greatest.
+   */
   readonly aggregate: 'min' | 'max';
 }
 
@@ -258,8 +270,9 @@ function timeOf(rows: Relation): Column | undefined {
 }
 
 /**
- * Adds conditions on the time, by which the mutation skips objects. `values` has the aggregate of
- * each bound, which is NULL if the file has no such time, so that no row can match.
+ * Adds a condition on the time, by which the statement skips objects. `values[i]` is the minimum or
+ * maximum in the file for `bounds[i]`. It is NULL if the file has no such time, and then no row can
+ * match.
  */
 export function withTimeBounds(
   change: AnalysedChange,

@@ -1,6 +1,8 @@
 /**
- * Recognises functions of a varchar measure that a scan can evaluate once for each dictionary
- * entry, instead of SQL once for each row:
+ * Recognises functions of a string measure that a scan can evaluate itself. Strings are
+ * dictionary-encoded, so the scan calls a function once for each distinct string, whereas SQL would
+ * call it once for each row. condition-reader.ts uses this for filters, and kernel-rule.ts for
+ * grouping keys. Nested calls become a column and a list of functions:
  *
  *     url_extract_host(json_extract_scalar(body, '$.link'))    body ─► JSON ─► URL
  */
@@ -21,9 +23,13 @@ export interface TextOperand {
   readonly functions?: readonly TextFunction[];
 }
 
+/** The most calls that may be nested. */
 const FUNCTIONS_MAX = 4;
 
-/** Takes the further arguments, each of which is undefined unless it is a constant. */
+/**
+ * Converts one call, given its second argument as a string and its third as an integer. Each is
+ * undefined unless it is a constant. Returns undefined if the call is left to SQL.
+ */
 type ReadFunction = (
   argument: string | undefined,
   number: bigint | undefined,
@@ -57,6 +63,9 @@ export class TextReader {
     this.#constants = constants;
   }
 
+  /**
+   * Returns undefined unless the expression is a string column, or supported calls on a measure.
+   */
   operand(expression: Expression, depth = 0): TextOperand | undefined {
     const value = this.#input.resolve(expression);
     const column = this.#input.sourceOf(value);
@@ -70,7 +79,10 @@ export class TextReader {
     return applied && subject && withFunction(this.operand(subject, depth + 1), applied);
   }
 
-  /** Returns the operand that a condition tests. This may also be the result of lower(). */
+  /**
+   * Like operand(), for the value that `condition` tests. The outermost call may also be lower(),
+   * if the condition compares only with ASCII strings.
+   */
   tested(expression: Expression, condition: TextCondition): TextOperand | undefined {
     const value = this.#input.resolve(expression);
     if (value.kind !== 'call' || value.overload.id !== LOWER) return this.operand(value);
@@ -114,7 +126,10 @@ function isJsonPath(path: string | undefined): path is string {
   }
 }
 
-/** V8's linear engine, which takes over after excessive backtracking, rejects higher counts. */
+/**
+ * The limit on counts such as `a{20}` in a pattern. V8's linear engine, which takes over after
+ * excessive backtracking, rejects higher ones.
+ */
 const REPETITIONS_MAX = 16;
 
 /**

@@ -1,7 +1,10 @@
 /**
- * Finds out from the conditions of a join how far apart two times can be. For example,
- * `b BETWEEN a - 5m AND a` gives the *band* from -5 minutes to 0 for `b - a`. Bands let the range of
- * one time prune the other table, and make the join itself cheap (band-joins.ts).
+ * Finds out from the conditions of a join how far apart two times can be. Such a limit is a *band*.
+ * For example, `b BETWEEN a - 5m AND a` says that `b - a` is between -5 minutes and 0.
+ *
+ * scan-plan.ts uses bands to turn a range on one time into a range on the other, which prunes the
+ * other table. band-joins.ts uses them to make the join itself cheap, and normalize/nearest-rows.ts
+ * to recognise a limit on the distance to the nearest row.
  */
 import { narrowed, type TimeRange } from '../../operators/api.ts';
 import { MIRRORED } from '../analyse/expressions/conditions.ts';
@@ -16,13 +19,16 @@ import {
 } from './normalize/time-arithmetic.ts';
 import { type SimplePredicate, timesWhere } from './predicate.ts';
 
-/** `column - origin` is within the range. */
+/** Says that `from <= column - origin < until`, in nanoseconds. Either end may be absent. */
 export interface TimeBand extends TimeRange {
   readonly column: ColumnId;
   readonly origin: ColumnId;
 }
 
-/** Returns the bands that the conjuncts imply, each from the view of both its columns. */
+/**
+ * Returns the bands that the conditions imply if all are true. Each is returned twice, once with
+ * each of its two columns as the origin.
+ */
 export function bandsOf(
   conjuncts: readonly Expression[],
   constants: Constants,
@@ -47,7 +53,7 @@ export function bandsOf(
   return [...bands.values()];
 }
 
-/** Returns the ranges that follow from those of the bands' origins. */
+/** Returns a range for the `column` of each band whose `origin` has a range in `predicates`. */
 export function bandRanges(
   bands: readonly TimeBand[],
   predicates: readonly SimplePredicate[],

@@ -1,5 +1,7 @@
 /**
- * Removes unused scan columns, computed columns, aggregates, window calls and CTEs.
+ * Removes unused scan columns, computed columns, aggregates, window calls and CTEs from a tree of
+ * relations, so that they are neither read nor computed (column pruning). The planner calls it at
+ * the start, and again after rewrites that leave columns unused.
  *
  * The pass walks from each relation to its inputs and collects the needed columns in one set. One
  * set is enough, because column ids are unique in the statement, and all references to a column are
@@ -12,9 +14,13 @@
 import { mapInputs, mapOperands, subqueryOf } from '../analyse/tree.ts';
 import type { Column, ColumnId, Cte, Expression, Relation, RelationOf } from '../analyse/typed.ts';
 
-/** Returns a filter's residual condition, or undefined if it removes no rows. */
+/**
+ * Returns the part of a filter's condition that still has to be evaluated, or undefined if the
+ * filter can be removed.
+ */
 type Remaining = (filter: RelationOf<'filter'>) => Expression | undefined;
 
+/** Returns the relation with only the columns that are needed to compute `outputs`. */
 export function trim(
   relation: Relation,
   outputs: readonly ColumnId[],
@@ -80,8 +86,8 @@ class Trimmer {
   }
 
   /**
-   * If only the number of rows matters, `time` is read, which every table has, or else any column
-   * that is there.
+   * A scan keeps at least one column, even if only its number of rows matters. That is `time` if
+   * the scan has it, and otherwise its first column.
    */
   #scan(scan: RelationOf<'scan'>): Relation {
     const columns = this.#neededOf(scan.columns);

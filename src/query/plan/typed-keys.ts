@@ -1,6 +1,13 @@
 /**
- * Turns conditions on an integer key into conditions on the dimension that stores its text, which
- * indexes and kernels understand.
+ * Lets conditions on an integer key use the optimisations for dimensions, such as pruning and
+ * indexes. A *typed key* is a key column that is no string, such as `device_id bigint`. The table
+ * stores it as text in a dimension, and the analyser puts a cast of that text above the scan. A
+ * condition on the cast would prune nothing, so it is turned into one on the text:
+ *
+ *     device_id = 7                  ──►    text IN ('7')
+ *     device_id BETWEEN 7 AND 9      ──►    the predicate "text is one of '7', '8', '9'"
+ *
+ * plan-query.ts applies the first rewrite, and scan-plan.ts derives the predicates.
  */
 
 import { literal } from '../analyse/build.ts';
@@ -15,12 +22,13 @@ import type {
 import { VARCHAR } from '../analyse/types.ts';
 import type { SimplePredicate } from './predicate.ts';
 
-/** A range of integer keys up to this length is looked up key by key. */
+/** A range with up to this many integer keys is turned into a list of their texts. */
 const RANGE_KEYS_MAX = 1000n;
 
 /**
- * If the expression casts a dimension to the type of its key, returns that dimension. Rows are
- * equal in the one exactly if they are in the other. Any other expression is returned as it is.
+ * If the expression is the cast of a typed key other than a double, returns the dimension that
+ * stores the key's text. Two rows have equal keys exactly if they have equal texts. Any other
+ * expression is returned as it is.
  */
 export function keyTextOf(expression: Expression): Expression {
   const isKey = expression.kind === 'cast' && expression.isKey && expression.type.kind !== 'double';
@@ -35,7 +43,7 @@ function textOf(relation: Relation, key: ColumnId) {
   return cast.value.kind === 'column' ? cast.value : undefined;
 }
 
-/** Rewrites `=` and IN in the filters that lie directly above a table. */
+/** Rewrites `=` and IN on integer keys, in the filters that lie directly above the keys' casts. */
 export function withTextKeys(relation: Relation): Relation {
   if (relation.kind !== 'filter' || relation.input.kind !== 'extend')
     return mapInputs(relation, withTextKeys);
@@ -53,12 +61,16 @@ export function withTextKeys(relation: Relation): Relation {
   return mapInputs(filter, withTextKeys);
 }
 
+/** For `=` or IN, returns the tested value followed by those with which it is compared. */
 function comparedIn(condition: Expression): readonly Expression[] {
   if (condition.kind === 'in-list') return [condition.value, ...condition.options];
   return condition.kind === 'operation' && condition.operator === '=' ? condition.operands : [];
 }
 
-/** Returns the predicates on the relation's input that follow from those on its integer keys. */
+/**
+ * Translates predicates on the integer keys that the relation computes into predicates on their
+ * texts. `predicates` is called only if the relation computes a typed key.
+ */
 export function keyTexts(
   relation: RelationOf<'project' | 'extend'>,
   predicates: () => readonly SimplePredicate[],

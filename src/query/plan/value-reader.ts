@@ -1,10 +1,13 @@
 /**
- * Converts a SQL expression into a computation that a kernel can evaluate (RowValue). Every method
- * returns undefined if a kernel cannot produce the result that SQL would, and the caller then leaves
- * the expression to SQL.
+ * Converts a SQL expression into a computation (RowValue) that can be evaluated without DuckDB, by
+ * the loops over column vectors that are called kernels. Every method returns undefined if a kernel
+ * cannot produce the result that SQL would, and the caller then leaves the expression to SQL.
  *
  * Kernels have two kinds of numbers: doubles and 64-bit integers. Timestamps and intervals are
  * integers of nanoseconds, and a condition that is used as a value is the integer 0 or 1.
+ *
+ * Subclasses say what a column is: one of a table in kernel-filter.ts, and one of an aggregation's
+ * result in direct.ts.
  */
 import { KERNEL_EXPRESSION_NODES_MAX } from '../../base/limits/query.ts';
 import { UNIT_NANOS } from '../../base/time/calendar.ts';
@@ -75,7 +78,7 @@ const DECIMALS_MAX = 15;
 /** Expressions whose value depends on a condition. */
 export type Choice = ExpressionOf<'case' | 'coalesce' | 'null-if'>;
 
-/** `C` is the type of a column reference. */
+/** Converts expressions. `C` is the type by which the computations refer to a column. */
 export abstract class ValueReader<C> {
   readonly #resolve: (expression: Expression) => Expression;
   readonly #mayFail: boolean;
@@ -111,14 +114,19 @@ export abstract class ValueReader<C> {
     expression: Expression,
   ): { readonly column: C; readonly type: SqlType } | undefined;
 
+  /** Converts CASE, coalesce or NULLIF, whose conditions only a subclass can convert. */
   protected abstract choice(value: Choice, type: ComputedType): RowValue<C> | undefined;
 
+  /** Counts one more node, and returns false once this reader has visited too many in all. */
   protected hasCapacity(): boolean {
     this.#nodes += 1;
     return this.#nodes <= KERNEL_EXPRESSION_NODES_MAX;
   }
 
-  /** Reads the expression as `type`, which is its own type, or double for an integer. */
+  /**
+   * Converts the expression to a value of `type`. That is its own type, or double if the expression
+   * is an integer.
+   */
   protected value(expression: Expression, type: ComputedType): RowValue<C> | undefined {
     const value = this.#resolve(expression);
     if (!this.hasCapacity()) return undefined;
@@ -147,6 +155,7 @@ export abstract class ValueReader<C> {
     return type && value && { kind: 'computed', type, value };
   }
 
+  /** Calls `read` with this setting of `#mayDeviate`, and then restores the previous one. */
   #deviating<T>(mayDeviate: boolean, read: () => T): T {
     const outside = this.#mayDeviate;
     this.#mayDeviate = mayDeviate;
@@ -155,7 +164,10 @@ export abstract class ValueReader<C> {
     return result;
   }
 
-  /** Reads the operand of a rounding, which would magnify a difference in the last bit. */
+  /**
+   * Converts the operand of a rounding or a remainder. It must be exact, because these operations
+   * would magnify a difference in the last bit.
+   */
   #exact(expression: Expression): RowValue<C> | undefined {
     return this.computed(expression)?.value;
   }
@@ -201,7 +213,8 @@ export abstract class ValueReader<C> {
       case 'to_unixtime':
         return this.#ofTimes(name, call.arguments);
       default: {
-        // The absolute value of the least bigint overflows.
+        // A function of a double must be exact, unless deviations are allowed. The only function of
+        // a bigint is abs(), which overflows for the least value.
         if (type === 'double' ? !(EXACT.has(name) || this.#mayDeviate) : !this.#mayFail)
           return undefined;
         const isRounding = name === 'ceil' || name === 'floor' || name === 'trunc';
@@ -263,6 +276,8 @@ export abstract class ValueReader<C> {
     );
     if (a === undefined || b === undefined) return undefined;
     const isDivision = operator === '/' || operator === '%';
+    // Integer division cannot fail if the divisor is a positive constant. `+`, `-` and `*` can
+    // overflow.
     const isPositive = b.kind === 'constant' && b.value !== null && b.value > 0;
     const isAllowed = isDouble || (isDivision ? isPositive : this.#mayFail);
     return isAllowed ? { kind: 'arithmetic', operator, operands: [a, b] } : undefined;
@@ -316,6 +331,7 @@ function constantOf({ value }: ExpressionOf<'literal'>, type: ComputedType): Con
   return fitting(type === 'double' ? Number(value) : BigInt(value));
 }
 
+/** Returns the value as a constant, or undefined if it is an integer that exceeds 64 bits. */
 function fitting(value: number | bigint): Constant | undefined {
   const isFitting = typeof value === 'number' || BigInt.asIntN(64, value) === value;
   return isFitting ? { kind: 'constant', value } : undefined;

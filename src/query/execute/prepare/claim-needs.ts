@@ -1,4 +1,12 @@
-/** Keeps what a physical plan reads for as long as its snapshot, and tells the caches about it. */
+/**
+ * Secures the data that a physical plan reads. Choosing a plan has no side effects, so
+ * open-statement.ts calls this file afterwards. It *pins* the plan's cached columns and objects
+ * (Parquet files), which keeps them from being evicted or deleted until the statement's snapshot is
+ * released. It also asks the caches to load what the plan did not find in them.
+ *
+ * The *root* of a plan is the part that runs in one local thread. Its *fragments* are the parts
+ * that it sends to other threads or processes, which fetch their own files.
+ */
 
 import { assertDefined } from '../../../base/assert.ts';
 import type { PinObject } from '../../../magnetic/api.ts';
@@ -18,6 +26,7 @@ import { exchangesOf, inputsOf, isFragment, type Operator } from '../../physical
 import { ScanSplits } from '../../physical/scan-splits.ts';
 import type { ScanDeps } from './scan-sources.ts';
 
+/** What the caller needs in order to run a plan whose data has been secured. */
 export interface Claims {
   /**
    * To be called before the plan runs, if some of its files have to be fetched or checked first.
@@ -31,7 +40,10 @@ export interface Claims {
 
 const NO_CLAIMS: Claims = { fetch: undefined, pinObject: undefined, traffic: undefined };
 
-/** It must be called in the turn in which the plan was chosen, while the snapshot opens. */
+/**
+ * Pins what the plan reads. It must be called while the snapshot is being opened, in the same turn
+ * of the event loop in which the plan was chosen.
+ */
 export function claimNeeds(
   { physical, needs }: Pick<Choice, 'physical' | 'needs'>,
   snapshot: TableSnapshot,
@@ -59,6 +71,7 @@ export function claimNeeds(
   };
 }
 
+/** Returns the file reads of the operator and its inputs, apart from those below exchanges. */
 function readsOf(operator: Operator): readonly FileRead[] {
   if (isFragment(operator)) return fileReadsOf(operator);
   if (operator.kind === 'output') return fileReadsOf(operator.input);
@@ -83,7 +96,8 @@ export function requestFromCaches(
     const objects = wanted.filter((object) =>
       isDecodable(object, scanned.measures, objectCache.textBytesMax),
     );
-    // With more cells, other processes would share the reading.
+    // Beyond this number of values, other processes would share the scan, so it limits what is
+    // worth caching here.
     const cellsMax = sharing?.readers().length ? sharing.cellsMax : undefined;
     const byKey = new Map(objects.map((object) => [object.key, object]));
     const splits = new ScanSplits(scanned, snapshot.table(scanned.table.id), magnetic);

@@ -1,17 +1,18 @@
-/** Answers statements that select nothing but constants, without DuckDB. */
+/**
+ * Computes the result of a statement that selects nothing but literals, without DuckDB. Clients
+ * send `SELECT 1` as a health check, which should not wait for a query worker. plan-statement.ts
+ * calls it.
+ */
 import type { AnalysedQuery } from '../../analyse/api.ts';
 import type { ColumnId, Expression } from '../../analyse/typed.ts';
 import { formatDouble } from '../../functions/format-double.ts';
 import { addDefinitions } from '../../plan/kernel-input.ts';
 import type { FixedResult } from '../../results/fixed-pages.ts';
 
-/** Types whose constants are written as the engine writes them. */
+/** The types whose literals are formatted here exactly as they would be in a result from DuckDB. */
 const TYPES: ReadonlySet<string> = new Set(['boolean', 'integer', 'bigint', 'double', 'varchar']);
 
-/**
- * Returns the row of a statement that selects nothing but constants, and undefined for others.
- * Clients send `SELECT 1` to see whether the server answers, so it does not wait for a worker.
- */
+/** Returns the only row of such a statement, and undefined for any other statement. */
 export function constantRow({ relation, columns }: AnalysedQuery): FixedResult | undefined {
   const values = new Map<ColumnId, Expression>();
   for (let at = relation; at.kind !== 'single-row'; at = at.input) {

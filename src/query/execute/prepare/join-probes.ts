@@ -1,9 +1,12 @@
 /**
- * Prunes a join by the keys of a filtered lookup table (plan/join-keys.ts):
+ * Prunes the large table of a join by the keys of a filtered lookup table (a table without times).
+ * A *probe* is a small query that reads those keys before the statement is planned with them.
+ * plan/join-keys.ts builds the probes, and prepare-statement.ts has this file run them:
  *
  *   probe ─► plan with the keys ─► snapshot ─► probe again ─► a new key? ─► plan without keys
  *
- * The second probe makes sure that the pruning hides no row of the statement's snapshot.
+ * The first probe runs before the statement's snapshot is taken, so a key could be added in
+ * between, and its rows would be pruned wrongly. The second probe detects such a key.
  */
 
 import { type Waits, waitFor } from '../../../base/concurrency/waits.ts';
@@ -26,8 +29,12 @@ import type { PlannedQuery, PlannedStatement } from './plan-statement.ts';
 
 type Opened = Exclude<PlannedStatement, PlannedQuery> | PreparedQuery;
 
+/** What is needed to run a probe like any other query. */
 export interface ProbeRunner {
-  /** Prepares a plan as it is. If that is out of date, the statement's text is planned instead. */
+  /**
+   * Takes a snapshot for a plan, without probing. If the plan is out of date, the text of the outer
+   * statement is planned and prepared instead.
+   */
   open(planned: PlannedQuery): Waits<Opened>;
   pagesOf(prepared: PreparedQuery): PageSource;
   readonly memory: Pick<MemoryStore, 'usageOf'>;
@@ -35,12 +42,16 @@ export interface ProbeRunner {
 }
 
 export interface JoinKeys {
+  /** The statement, planned again with the keys that the probes have found. */
   readonly pruned: PlannedQuery;
-  /** Returns the statement if no key has been added before its snapshot, and else another one. */
+  /**
+   * Repeats the probes after the snapshot was taken. Returns `prepared` if they find no new key.
+   * Otherwise releases it, and prepares the statement again without the keys.
+   */
   confirm(prepared: PreparedQuery): Waits<Opened>;
 }
 
-/** Returns undefined if the statement has no keys by which it is worth pruning. */
+/** Runs the probes. Returns undefined if the statement has no keys by which it is worth pruning. */
 export function* readJoinKeys(
   planned: PlannedQuery,
   runner: ProbeRunner,
@@ -66,12 +77,17 @@ export function* readJoinKeys(
       } finally {
         if (!isComplete) prepared.release();
       }
-      // A fallback takes a new snapshot, for which the keys may not hold.
+      // Keep the unpruned logical plan for a retry, which takes a new snapshot that may have other
+      // keys.
       return isComplete ? { ...prepared, planned } : yield* runner.open(planned);
     },
   };
 }
 
+/**
+ * Returns the probes of a statement that reads both lookup tables and other tables, each with the
+ * most keys for which pruning is worthwhile.
+ */
 function probesOf({ plan, query, lookup, fastPaths, metrics }: PlannedQuery, runner: ProbeRunner) {
   if (metrics !== undefined || !fastPaths.allows('join_pruning')) return [];
   const isSmall = ({ table }: ScanPlan) => lookup.entry(table)?.schema.kind.hasTime === false;
@@ -89,7 +105,7 @@ function probesOf({ plan, query, lookup, fastPaths, metrics }: PlannedQuery, run
   const { joinKeysMin, rowsPerJoinKey } = runner.thresholds;
   const largest = Math.max(...plan.scans.filter((scan) => !isSmall(scan)).map(rowsIn));
   return small.slice(0, JOIN_PROBES_MAX).flatMap((scan) => {
-    // With more than half of the keys, most rows are read all the same.
+    // If more than half of the lookup table's keys match, most rows are read anyway.
     const worthwhile = Math.min(rowsIn(scan) / 2, largest / rowsPerJoinKey);
     const keysMax = Math.min(JOIN_KEYS_MAX, Math.max(joinKeysMin, Math.floor(worthwhile)));
     const probe = scan.input && probeOf(query, scan.input, keysMax);
@@ -97,6 +113,7 @@ function probesOf({ plan, query, lookup, fastPaths, metrics }: PlannedQuery, run
   });
 }
 
+/** Runs the probes again, and returns whether they find only keys that they found before. */
 function* areAllKeys(
   found: ReadonlyMap<Probe, readonly ResultRow[]>,
   planned: PlannedQuery,
@@ -110,7 +127,7 @@ function* areAllKeys(
   return true;
 }
 
-/** Returns undefined if the keys are too many, or cannot be read. */
+/** Runs a probe. Returns undefined if it has more than `keysMax` rows, or cannot be read. */
 function* rowsOf(
   { query }: Probe,
   { lookup, fastPaths, nowNanos, times }: PlannedQuery,
@@ -121,6 +138,7 @@ function* rowsOf(
   const planned = { ...context, kind: 'query', query, plan: planQuery(query, context) } as const;
   const prepared = yield* runner.open(planned);
   if (prepared.kind !== 'query') return undefined;
+  // The probe's plan was out of date, so open() has prepared the outer statement instead.
   if (prepared.planned !== planned) return void prepared.release();
   const source = runner.pagesOf(prepared);
   try {

@@ -1,6 +1,11 @@
 /**
- * Samples the key by which a query is going to be divided into subplans. The tile index has only
- * its least and its greatest value, so a kernel counts the rows of each value in one object.
+ * Estimates the distribution of the *key*, a dimension or the measure name, by which a large query
+ * will be divided among workers. Each worker gets a *subplan* for one interval of the key's values,
+ * and the intervals should have similar numbers of rows.
+ *
+ * The tile index, which lists a table's objects (Parquet files), may know only the least and the
+ * greatest value in each. This file then counts the rows of each value in the largest such object,
+ * and caches the quantiles. prepare-statement.ts calls it before it takes the snapshot.
  */
 import { LRUCache } from 'lru-cache';
 import { SUBPLANS_MAX } from '../../../base/limits/cluster.ts';
@@ -20,8 +25,12 @@ import { chooseCut, keyIdOf } from '../../physical/subplans/choose-cut.ts';
 import { needsSample } from '../../physical/subplans/key-intervals.ts';
 import { dividedSelection } from '../../physical/subplans/promql-subplans.ts';
 
+/** The number of cached samples. There is one for each table and key. */
 const SAMPLES_MAX = 100;
-/** An object with more distinct values would hold up the main thread, and is soon re-tiled. */
+/**
+ * The size limit on the counts of one object. More distinct values would block the main thread for
+ * too long, and compaction soon rewrites such an object anyway.
+ */
 const COUNTS_BYTES_MAX = 2 * 1024 * 1024;
 
 export class KeySamples {
@@ -34,7 +43,10 @@ export class KeySamples {
     this.#read = read;
   }
 
-  /** Returns undefined if the tile index shows that the query will have no subplans. */
+  /**
+   * Resolves with quantiles of the key, or with an empty list if no sample is needed or available.
+   * Returns undefined at once if the tile index shows that the query will have no subplans.
+   */
   of(
     query: LogicalQuery,
     tables: readonly ScannedTable[],
@@ -43,7 +55,8 @@ export class KeySamples {
   ): Promise<readonly string[]> | undefined {
     const { fastPaths, metrics = [] } = query;
     const isAllowed = fastPaths.allows('subplans') && fastPaths.allows('remote_aggregation');
-    // A query for last values has not loaded the manifests of its table.
+    // A query for the last row of each series may not have loaded the table's manifests, so its
+    // objects cannot be listed here.
     if (!isAllowed || tables.some((each) => each.needsLastRowsOnly)) return undefined;
     const scans = tables.map((scanned) => {
       const { table, request } = scanned;
@@ -61,6 +74,10 @@ export class KeySamples {
       .sort((a, b) => b.rows - a.rows);
     const name = `${scanned.table.id} ${id}`;
     const known = this.#samples.get(name);
+    /**
+     * objects.some| // A cached sample is used for as long as the query reads the object that it
+     * was taken from.
+     */
     if (object === undefined || objects.some(({ key }) => key === known?.objectKey))
       return Promise.resolve(known?.values ?? []);
     const request = { due: new Map(), fragments: [countsOf(object, id, scanned, deps)] };
@@ -70,12 +87,14 @@ export class KeySamples {
         this.#samples.set(name, { objectKey: object.key, values });
         return values;
       },
-      // The query is right without a sample, and reports an object that cannot be read itself.
+      // A failure is ignored. The result is correct without a sample, and if the object is
+      // unreadable, the query itself reports that.
       () => [],
     );
   }
 }
 
+/** Builds the operator for `SELECT key, count(*) … GROUP BY key` over one object. */
 function countsOf(
   object: TileObject,
   id: number,
@@ -100,6 +119,10 @@ function countsOf(
   return aggregateOf(kernel, { scanId: 0, names: [], mode }, [split]);
 }
 
+/**
+ * Returns SUBPLANS_MAX values in ascending order, each of which stands for an equal share of the
+ * rows. A frequent value occurs several times.
+ */
 function quantilesOf(blocks: readonly Uint8Array[]): readonly string[] {
   const rows = new Map<string, number>();
   let all = 0;

@@ -1,4 +1,9 @@
-/** Chooses the physical plan of a query in a snapshot, and claims what that plan reads. */
+/**
+ * The last step in preparing a query (prepare-statement.ts). Given the logical plan and a snapshot
+ * of its tables, it chooses the physical plan, which names the data to read and the operators to
+ * run, and pins that data (claim-needs.ts). The result is a PreparedQuery, which
+ * service/statement-pages.ts runs.
+ */
 
 import type { LogIndex } from '../../../base/brand.ts';
 import type { Clock } from '../../../host/clock.ts';
@@ -21,6 +26,7 @@ import type { FixedStatement, PlannedQuery, PlanningTimes } from './plan-stateme
 import type { ScanDeps } from './scan-sources.ts';
 import { openScan, withoutDisabled } from './scan-sources.ts';
 
+/** A planned query, with what was read for its scans before the snapshot was taken. */
 export interface PlannedScans extends Pick<Statistics, 'keySample'> {
   readonly planned: PlannedQuery;
   readonly tables: readonly ScannedTable[];
@@ -28,19 +34,26 @@ export interface PlannedScans extends Pick<Statistics, 'keySample'> {
   readonly lookups: ReadonlyMap<number, Lookups> | undefined;
 }
 
+/** A query that is ready to run. It holds a snapshot until `release` is called. */
 export interface PreparedQuery extends Claims {
   readonly kind: 'query';
-  /** The logical plan, from which another physical one is chosen if an operator gives up. */
+  /**
+   * The logical plan. If an operator gives up because it exceeds a limit, another physical plan is
+   * chosen from it.
+   */
   readonly planned: PlannedQuery;
   readonly physical: PhysicalPlan;
-  /** Those of the query, or of the report of EXPLAIN ANALYZE. */
+  /** The result columns: those of the query, or for EXPLAIN ANALYZE those of the report. */
   readonly columns: readonly ResultColumn[];
   /** The required permissions, which are checked again for each page. */
   readonly uses: readonly Use[];
   /** The position of its snapshot in the metadata log. */
   readonly position: LogIndex;
   readonly bytesScanned: number;
-  /** They are built on demand, because they visit all tiles of the tables. */
+  /**
+   * Describes what each scan reads. The reports are built on demand, because that visits all tiles
+   * of the tables.
+   */
   readonly reports: () => readonly ScanReport[];
   /** To be called once, when nothing reads the statement's rows any more. */
   readonly release: () => void;
@@ -48,13 +61,18 @@ export interface PreparedQuery extends Claims {
   readonly analyzed: Analyzed | undefined;
 }
 
+/** What EXPLAIN ANALYZE knows before the statement runs. */
 export interface Analyzed extends Explained {
-  /** What its lookups and its root read from the object store. */
+  /** The reads from the object store by index lookups and by the plan's root. */
   readonly traffic: readonly (StoreTraffic | undefined)[];
   readonly times: PlanningTimes & { readonly snapshot: number };
 }
 
-/** Returns undefined if SQL needs rows for which only aggregated groups were fetched. */
+/**
+ * Chooses the physical plan and pins its data. A plain EXPLAIN gets its text as a fixed result
+ * instead, and its snapshot is released. Returns undefined if the plan needs rows of other members,
+ * but the snapshot has fetched only aggregated groups of them.
+ */
 export function openStatement(
   { planned, tables, lookups, keySample }: PlannedScans,
   allDeps: ScanDeps & { readonly clock: Clock },

@@ -1,6 +1,8 @@
 /**
- * The plan cache. It reuses a plan for statements that differ only in their constants, such as
- * those of a dashboard panel that queries a different host or hour each time.
+ * The plan cache. It reuses a logical plan for statements that differ only in their constants, such
+ * as those of a dashboard panel that queries a different host or hour each time. plan-statement.ts
+ * consults it before parsing. The key is the statement's *fingerprint*, its text with placeholders
+ * for the constants, which the code also calls its `form`.
  *
  *     sql ─► fingerprint ─► cached plan? ─► bind the new constants in its conditions ─► plan
  *                             └ none, or the table has changed ─► parse, analyse, plan; cache
@@ -59,7 +61,7 @@ interface PlanTemplate extends FoundQuery {
   /** The table's schema when the statement was analysed. */
   readonly schema: TableEntry['schema'];
   readonly input: KernelInput;
-  /** The number of the constant for each literal in the conditions that may change. */
+  /** The literals in the conditions that get new values, each with the index of its constant. */
   readonly free: ReadonlyMap<Expression, number>;
   /** The constants that a statement must match to use the template, by index. */
   readonly fixed: ReadonlyMap<number, string>;
@@ -88,7 +90,11 @@ export class PlanCache {
     this.#templates.clear();
   }
 
-  /** The result has `known` on a cache hit. */
+  /**
+   * Looks a statement up. On a hit, `known` has the plan with this statement's constants. On a
+   * miss, pass `form` to keep() after planning. It is undefined if the statement must not be
+   * cached.
+   */
   find(
     sql: string,
     lookup: CatalogLookup,
@@ -110,7 +116,8 @@ export class PlanCache {
       return { form };
     }
     const plan = boundPlan(template, form.constants, context);
-    // Without `form` the plan is not kept, because it could not serve other statements either.
+    // If the constants cannot be bound, no `form` is returned, so the statement's plan is not
+    // cached. It could not serve other statements either.
     return plan ? { form, known: { query, plan, uses } } : { form: undefined };
   }
 
@@ -173,6 +180,10 @@ function listBoundFields(scan: ScanPlan): void {
   noOtherFields(restOfKernel);
 }
 
+/**
+ * Divides the statement's constants into free and fixed ones. A constant is free if a literal in
+ * the scan's conditions has its position in the text, and its value.
+ */
 function constantsIn(
   { conditions }: KernelInput,
   constants: Constants,
@@ -200,7 +211,10 @@ function fits({ fixed }: PlanTemplate, constants: Constants): boolean {
   return true;
 }
 
-/** Returns undefined if a constant leads to a condition that only SQL can decide, or an error. */
+/**
+ * Returns the template's plan with new constants, whose pruning and filters are derived again.
+ * Returns undefined if only SQL can evaluate a resulting condition, or report its error.
+ */
 function boundPlan(
   { plan, input: planned, free }: PlanTemplate,
   values: Constants,
@@ -235,6 +249,7 @@ function withFilters(kernel: ScanKernel<ColumnRef>, filters: Filters): ScanKerne
   return { time, seriesFilters, rowFilters, keys, aggregates };
 }
 
+/** Returns the literal with a new value. The type of a string includes its length. */
 function literalOf(constant: Constants[number], literal: ExpressionOf<'literal'>): Expression {
   const { type } = literal;
   const isMeasured = type.kind === 'varchar' && 'length' in type;
@@ -306,7 +321,10 @@ const TOKENS = new RegExp(
   ].join('|'),
   'g',
 );
-/** What stands before the quote of X'…' and U&'…', whose characters have another meaning. */
+/**
+ * Matches the character before the quote of a prefixed string, such as X'…' or U&'…'. Such a string
+ * is no plain constant.
+ */
 const PREFIX = /[\w@:&]/;
 
 /** Returns undefined if the statement is too long or too unusual to cache. */
@@ -315,7 +333,7 @@ export function fingerprintOf(sql: string): Fingerprint | undefined {
   const constants: FingerprintConstant[] = [];
   let text = '';
   let copied = 0;
-  // matchAll() would copy the regular expression.
+  // exec() is used because matchAll() would copy the regular expression on each call.
   TOKENS.lastIndex = 0;
   for (let match = TOKENS.exec(sql); match !== null; match = TOKENS.exec(sql)) {
     const { 0: token, index } = match;

@@ -1,7 +1,11 @@
 /**
- * Plans a statement: parse → analyse → plan. Planning runs in the main thread and sees one state of
- * the catalog, even if it pauses between its steps (service/long-statements.ts). A statement that
- * differs from an earlier one only in its constants reuses the cached plan (plan-cache.ts).
+ * Turns the text of a statement into a logical plan: parse → analyse → plan. No rows are read yet.
+ * The main caller is prepare-statement.ts, which takes the snapshot afterwards.
+ * threads/small-queries.ts also calls it, in request threads.
+ *
+ * Planning sees one state of the catalog, even if it pauses between its steps
+ * (service/long-statements.ts). A statement that differs from an earlier one only in its constants
+ * reuses the cached plan (plan-cache.ts).
  */
 
 import { tableResource } from '../../../base/caller.ts';
@@ -49,14 +53,17 @@ export interface PlanningDeps {
   readonly plans?: { inc(): void };
   /** The plan cache. Without it, every statement is planned from scratch. */
   readonly forms?: PlanCache;
-  /** If one of these is present, it is planned instead of the statement's text. */
+  /** If `read` or `promql` is present, it is planned instead of the statement's text. */
   readonly read?: StoredRead | undefined;
   readonly promql?: MetricsRequest | undefined;
 }
 
 export type PlannedStatement = FixedStatement | PlannedQuery | OtherStatement;
 
-/** A statement that is no query, such as DELETE, CREATE or SHOW. The engine only analyses it. */
+/**
+ * A statement without a query to run, such as CREATE, SHOW or a DELETE without sub-queries. It is
+ * only analysed here, and statements/ executes it.
+ */
 export interface OtherStatement {
   readonly kind: 'other';
   readonly statement: AnalysedStatement;
@@ -73,6 +80,7 @@ export interface FixedStatement {
   readonly fastPaths?: FastPaths;
 }
 
+/** The logical plan of a query, which may be part of an EXPLAIN, UNLOAD, INSERT or the like. */
 export interface PlannedQuery extends LogicalQuery {
   readonly kind: 'query';
   readonly query: AnalysedQuery;
@@ -82,7 +90,10 @@ export interface PlannedQuery extends LogicalQuery {
   readonly unload?: Unload;
   /** Present if the result goes to a table. */
   readonly insertion?: Insertion;
-  /** Present if the result is what the sub-queries of this DELETE or UPDATE read. */
+  /**
+   * Present if the query computes the rows that the sub-queries of this DELETE or UPDATE read
+   * (plan/spooled-subqueries.ts).
+   */
   readonly change?: AnalysedChange;
   readonly times: PlanningTimes;
 }
@@ -101,7 +112,10 @@ export function planStatement(sql: string, deps: PlanningDeps, now: bigint): Pla
   return runSteps(planInSteps(sql, deps, now));
 }
 
-/** The result is based on the state of the catalog at the first step. */
+/**
+ * Like planStatement(), but yields between the steps. The result is based on the state of the
+ * catalog at the first step.
+ */
 export function* planInSteps(
   sql: string,
   { catalog, caller, schema, session, clock, forms, plans, read, promql }: PlanningDeps,
@@ -142,7 +156,8 @@ export function* planInSteps(
     return { kind: 'fixed', result: constants, uses: lookup.uses, fastPaths };
   }
   const plan = yield* planQueryInSteps(query, context);
-  // Normalization computes with constants, which could then not be replaced by those of a later one.
+  // Normalization computes new literals from the statement's constants. The plan cache could not
+  // replace those with the constants of a later statement.
   const isNormalized = fastPaths.used.has('normalization');
   const isCacheable = statement.kind === 'query' && cached?.form !== undefined && !isNormalized;
   const isReusable = !(lookup.usesSession || lookup.usesPromql) && lookup.views.all.length === 0;
@@ -187,6 +202,7 @@ function planMetricsRequest(request: MetricsRequest, lookup: CatalogLookup, nowN
   return withMetrics(empty, [new MetricsPlanner(lookup, nowNanos).plan(request)]);
 }
 
+/** Adds planned PromQL expressions to a query, and their scans to those of its plan. */
 function withMetrics(planned: PlannedQuery, metrics: readonly PlannedMetrics[]): PlannedQuery {
   const added = metrics.flatMap(({ scans }) => scans.flat().map(({ plan }) => plan));
   return {

@@ -1,10 +1,16 @@
 /**
- * Prepares a statement for execution, on a single server or in a cluster:
+ * Prepares a statement for execution, on a single server or in a cluster.
+ * service/statement-preparer.ts calls it. The steps are:
  *
- *     plan ─► keys of lookup tables ─► snapshot (scan/snapshot/take-snapshot.ts) ─► physical plan
+ *     1. make the logical plan                             plan-statement.ts
+ *     2. read the keys of joined lookup tables             join-probes.ts
+ *     3. search series indexes, sample keys                scan-lookups.ts, key-samples.ts
+ *     4. take a snapshot of the rows that the scans read   scan/snapshot/take-snapshot.ts
+ *     5. choose the physical plan for that snapshot        open-statement.ts
  *
- * It yields whatever it has to wait for, and is synchronous if that is nothing. A snapshot holds
- * memory, so it is taken last and released when the statement ends.
+ * The functions are generators that yield a promise whenever they have to wait (Waits), so a
+ * statement that waits for nothing is prepared synchronously. A snapshot holds memory, so it is
+ * taken as late as possible, and released when the statement ends.
  */
 
 import { type Waits, waitFor } from '../../../base/concurrency/waits.ts';
@@ -37,19 +43,22 @@ export interface StatementDeps extends PlanningDeps, ScanDeps {
   readonly cluster?: ClusterSnapshotDeps | undefined;
   /** Plans a long statement over several turns of the event loop. */
   readonly planSlowly?: (() => Promise<PlannedStatement>) | undefined;
-  /** Without it, no join is pruned by the keys of a lookup table. */
+  /** Runs a prepared query. Without it, no join is pruned by the keys of a lookup table. */
   readonly pagesOf?: ProbeRunner['pagesOf'] | undefined;
   /** Whether the statement's reports will be requested, which list all of its tiles. */
   readonly isReported?: boolean | undefined;
-  /** It is called only if the statement has to wait. */
+  /**
+   * Returns the signal that cancels the statement. It is called only if the statement has to wait.
+   */
   readonly signal?: (() => AbortSignal) | undefined;
 }
 
 export type PreparedStatement = Exclude<PlannedStatement, PlannedQuery> | PreparedQuery;
 
 /**
- * Plans the statement unless `given` is still valid. Throws ServiceError if it is invalid or if
- * some rows are unavailable, and RunFailure if it is cancelled.
+ * Prepares a statement. `given` is an earlier logical plan of it, which is reused if it is still
+ * valid. Throws ServiceError if the statement is invalid or if some rows are unavailable, and
+ * RunFailure if it is cancelled.
  */
 export function* prepare(
   sql: string,
@@ -68,16 +77,21 @@ export function* prepare(
 }
 
 /**
- * Plans a statement for each attempt to take its snapshot. A generator function that is created for
- * each statement would instead keep all its variables alive until the next full garbage collection.
+ * Plans a statement for each attempt to take its snapshot. takeSnapshot() starts a new attempt if
+ * the plan has become outdated while it waited.
+ *
+ * This is a class, because a generator function that is created for each statement would keep all
+ * its variables alive until the next full garbage collection.
  */
 class Attempts {
-  /** What the latest attempt has found. */
+  /** The join keys and index lookups of the latest attempt. */
   keys: JoinKeys | undefined;
   lookups: StatementLookups | undefined;
   readonly #sql: string;
   readonly #deps: StatementDeps;
+  /** The plan that the caller has passed in. Only the first attempt may use it. */
   #unused: PlannedQuery | undefined;
+  /** The value of now(), which is kept from one attempt to the next. */
   #now: bigint | undefined;
 
   constructor(sql: string, deps: StatementDeps, given: PlannedQuery | undefined) {
@@ -106,6 +120,10 @@ class Attempts {
     return this.#readerOf(this.keys?.pruned ?? whole);
   }
 
+  /**
+   * Tells takeSnapshot() which tables the plan reads, what to do before the snapshot (`lookUp`),
+   * and what to do with it (`open`).
+   */
   #readerOf(planned: PlannedQuery): SnapshotReader<PreparedStatement> {
     const deps = this.#deps;
     const tables = tablesOf(planned, planned.plan);
@@ -138,12 +156,15 @@ function isCurrent(planned: PlannedQuery, deps: StatementDeps): boolean {
   return !reads.some((read) => isOutdated(read, deps.catalog.state));
 }
 
+/** Describes what each scan needs from the snapshot. */
 function readsOf(
   { fastPaths, explained, lookup: { views } }: PlannedQuery,
   tables: readonly ScannedTable[],
   deps: StatementDeps,
 ): readonly TableRead[] {
   const allowsGroups = deps.cluster !== undefined && fastPaths.allows('remote_aggregation');
+  // Reports list all tiles of a scan, so their manifests must be loaded even if the last-value
+  // cache has all the rows.
   const mayBeCached = explained === undefined && !deps.isReported;
   return tables.map((table, at) => ({
     scanId: table.plan.scan,

@@ -1,4 +1,11 @@
-/** Derives from a planned statement what its scans can look up in series indexes, and runs that. */
+/**
+ * Reads the series that a statement's scans need through series indexes. A *series index* is the
+ * part of an object (a Parquet file) that maps dimension values to series and their pages, so a
+ * query for a few series need not read the whole file. Such a read is a *lookup*.
+ *
+ * Lookups wait for I/O, so prepare-statement.ts runs them before it takes the snapshot.
+ * scan-sources.ts then uses their rows in place of the objects.
+ */
 import type { RowBounds } from '../../../base/types.ts';
 import { isOfSeriesOnly, type ScanKernel } from '../../../operators/api.ts';
 import {
@@ -17,6 +24,9 @@ export type StatementLookups = ReadonlyMap<number, Lookups>;
 
 const LAST_ROW = { count: 1, isNewestFirst: true };
 
+/**
+ * Describes which series a scan needs, and whether the first or last few rows of each are enough.
+ */
 function lookupRequestOf(scanned: ScannedTable, planned: PlannedQuery): LookupRequest {
   const { table, request: rows, measures, plan } = scanned;
   const { seriesFilters, lastRows } = plan;
@@ -24,7 +34,8 @@ function lookupRequestOf(scanned: ScannedTable, planned: PlannedQuery): LookupRe
   const common = { table, rows, measures, lastRowsSuffice };
   if (seriesFilters) return { ...common, seriesFilters, perSeries: lastRows && LAST_ROW };
   const { direct, directRows } = planned.plan;
-  // These filters are complete, so the conditions need not be read again.
+  // A plan without SQL already has filters for all its conditions, so they need not be converted
+  // again.
   const known = directRows?.filters ?? (direct && plan.kernel?.kernel);
   const read = known
     ? { seriesFilters: known.seriesFilters, isComplete: isOfSeriesOnly(known) }
@@ -52,7 +63,10 @@ function lookupRequestOf(scanned: ScannedTable, planned: PlannedQuery): LookupRe
   };
 }
 
-/** Whether each key has only one requested value, so that the newest of all rows is the result. */
+/**
+ * Whether the aggregation has at most one group, because the query requests a single value of each
+ * key. The newest row of all series is then enough, instead of that of each series.
+ */
 function hasOneGroup({ keys }: ScanKernel, { dimensions, measureNames }: RowBounds): boolean {
   return keys.every((key) => {
     if (key.kind !== 'series') return false;
@@ -64,7 +78,10 @@ function hasOneGroup({ keys }: ScanKernel, { dimensions, measureNames }: RowBoun
   });
 }
 
-/** Returns undefined if there is nothing to look up. Otherwise the result must be dropped. */
+/**
+ * Starts the lookups of all scans. Returns undefined if there is nothing to look up. Otherwise the
+ * caller must pass the result to dropAll().
+ */
 export function lookUp(
   planned: PlannedQuery,
   tables: readonly ScannedTable[],
@@ -82,6 +99,7 @@ export function lookUp(
   return starts.length === 0 ? undefined : runAll(starts, deps.signal?.());
 }
 
+/** Waits for all lookups, even if one fails, so that the rows of the others can be freed. */
 async function runAll(
   starts: readonly { readonly scan: number; readonly start: StartLookups }[],
   signal: AbortSignal | undefined,
@@ -94,7 +112,9 @@ async function runAll(
   throw failed.reason;
 }
 
-/** The rows stay readable in the snapshots that have been taken of them. */
+/**
+ * Releases the rows that the lookups have read. Snapshots that include them can still read them.
+ */
 export function dropAll(lookups: StatementLookups | undefined): void {
   for (const each of lookups?.values() ?? []) dropLookups(each);
 }

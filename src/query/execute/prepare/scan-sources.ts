@@ -1,6 +1,14 @@
 /**
- * Takes the sources of one scan from a table snapshot, with the help of the caches that its
- * statement may use. The physical plan decides how they are read.
+ * Collects the *sources* of one scan from a snapshot: the rows in memory and the objects (Parquet
+ * files) that may have rows that it needs. Where possible, an object is replaced with something
+ * cheaper:
+ *
+ *     the object cache       its decoded columns, in memory
+ *     the last-value cache   the newest row of each series, if the scan needs no others
+ *     a lookup               the requested series, read through its index (scan-lookups.ts)
+ *
+ * The physical planner calls openScan(), through open-statement.ts, and decides how the sources are
+ * read. threads/snapshot-lender.ts calls takeSources() for small queries.
  */
 
 import type { GenerationId } from '../../../base/brand.ts';
@@ -28,7 +36,7 @@ export interface ScanDeps extends Resources {
   readonly objectCache?: ObjectCache;
   /** Without it, queries for the last row of each series read all objects. */
   readonly lastValueCache?: LastValueCache;
-  /** Present in a cluster. */
+  /** Present if this process can read fragments, which sampling requires (key-samples.ts). */
   readonly keySamples?: KeySamples;
   /** Without it, no object is read through its series index. */
   readonly seriesLookups?: SeriesLookups;
@@ -62,7 +70,10 @@ interface RequestedScan extends Pick<ScannedTable, 'table' | 'request' | 'measur
   readonly lookedUp?: Lookups['rows'] | undefined;
 }
 
-/** `recordUse` is called with the fast paths that are taken. */
+/**
+ * Returns the scan's sources, and for a scan of last rows what the last-value cache should load.
+ * `recordUse` is called with each optimisation that is used.
+ */
 export function takeSources(
   scan: RequestedScan,
   deps: Pick<ScanDeps, 'magnetic' | 'objectCache' | 'lastValueCache' | 'overlapFinder'>,
@@ -80,6 +91,7 @@ export function takeSources(
       recordUse('overlap_check');
       return false;
     });
+  // The cache might return rows of an uncommitted statement, which the snapshot has to hide.
   const lastValueCache = snapshot.hidesSealedRows(scan) ? undefined : deps.lastValueCache;
   const lastRows = scan.needsLastRowsOnly
     ? { cached: lastValueCache?.find(snapshot.tiles, table.id, request, measures) }
@@ -115,6 +127,9 @@ export function lastValuesCover(
   return lastValueCache?.find(tiles, table.id, request, measures)?.tiles !== undefined;
 }
 
+/**
+ * Returns the sources of a scan, using the results of its index lookups if they are still valid.
+ */
 export function openScan(
   { scanned, lookups: found }: Pick<OpenScan, 'scanned' | 'lookups'>,
   deps: ScanDeps,
@@ -124,6 +139,7 @@ export function openScan(
   const { plan, table, request, measures, seesUncommitted } = scanned;
   const needsLastRowsOnly = fastPaths.allows('last_rows') && scanned.needsLastRowsOnly;
   const lastRowsSuffice = fastPaths.allows('last_rows') && scanned.lastRowsSuffice;
+  // Some results of lookups are valid only if certain objects are still part of the table.
   const relied = found?.groups?.objects ?? found?.nearer;
   const lookups = relied === undefined || snapshot.hasAll(scanned, relied) ? found : undefined;
   const lookedUp = lookups?.rows;

@@ -1,6 +1,10 @@
 /**
- * Streams the result of a statement that needs no SQL (kernel groups or tile rows) through the same
- * interface as the engine's results.
+ * Produces the result of a statement that needs no DuckDB (plan/direct.ts). It reads the rows of a
+ * scan or the groups of an aggregate, adds computed columns, and applies ORDER BY, OFFSET and
+ * LIMIT. It has the same interface as a result of DuckDB, so both are encoded into pages by the
+ * same code. plan-execution.ts creates it.
+ *
+ * Rows are read in *vectors*, which hold the values of a column for up to SCAN_ROWS_MAX rows.
  */
 import { assert, assertDefined } from '../../../base/assert.ts';
 import {
@@ -18,7 +22,7 @@ import { computedColumn, FilledColumn, firstRows, inOrder } from '../../../scan/
 import { queryErrorText } from '../../analyse/api.ts';
 import type { DirectResult } from '../../plan/api.ts';
 
-/** Vectors that are read before the thread handles its messages. */
+/** After this many vectors, the stream yields to the event loop, so that a cancel can arrive. */
 const VECTORS_PER_TURN = 32;
 
 /** `rowsKnown` is an upper bound on the number of rows. */
@@ -30,7 +34,10 @@ interface Batch {
   left: Int32Array;
 }
 
-/** Reads all rows before it returns the first if they are to be sorted, and else a vector at a time. */
+/**
+ * If the result is sorted, the stream reads all rows before it returns the first. Otherwise it
+ * reads one vector at a time.
+ */
 export class DirectStream implements ResultStream {
   readonly columns: ResultStream['columns'];
   readonly #source: DirectSource;
@@ -38,7 +45,9 @@ export class DirectStream implements ResultStream {
   readonly #cursor: ScanCursor;
   #batch: Batch | undefined;
   #vectors = 0;
+  /** The number of rows that OFFSET has yet to skip. */
   #skipped: number;
+  /** The number of rows that LIMIT still allows. */
   #remaining: number;
   #isInterrupted = false;
 
@@ -79,7 +88,10 @@ export class DirectStream implements ResultStream {
 
   async close(): Promise<void> {}
 
-  /** Resolves with undefined after the last row. */
+  /**
+   * Reads the next batch, which for a sorted result has all rows. Resolves with undefined after the
+   * last row.
+   */
   async #read(): Promise<Batch | undefined> {
     const { computed, order } = this.#direct;
     // A result of few rows does not need memory for a whole vector.
@@ -115,7 +127,10 @@ export class DirectStream implements ResultStream {
     return { columns, left };
   }
 
-  /** An error in the rows, such as a sum that exceeds its type, is reported to the client. */
+  /**
+   * Reads one vector into the columns, and returns its number of rows. A RangeError, such as that
+   * of a sum that exceeds its type, is caused by the data and is reported to the client.
+   */
   #fill(columns: readonly FilledColumn[], rowsMax: number): number {
     if (this.#isInterrupted) throw new RunFailure('cancelled', 'cancelled');
     try {

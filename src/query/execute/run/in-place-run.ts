@@ -1,4 +1,8 @@
-/** Runs a small plan in the main thread (physical/placement.ts). */
+/**
+ * Runs a small plan that needs no DuckDB in the main thread ("in place"), which is faster than
+ * sending it to a query worker. physical/placement.ts decides which plans qualify, and
+ * service/statement-pages.ts creates the run.
+ */
 
 import { assertDefined } from '../../../base/assert.ts';
 import type { PinObject } from '../../../magnetic/api.ts';
@@ -7,7 +11,11 @@ import type { Output, PhysicalPlan } from '../../physical/physical-plan.ts';
 import type { EncodedPage, PageRequest, PageSource } from '../../results/pages.ts';
 import { type RunningThread, ThreadRun } from './thread-run.ts';
 
-/** It hands the plan to a query worker if it would have to read the rows of an object. */
+/**
+ * Returns the pages of such a plan, and calls `release` once nothing reads its snapshot any more.
+ * If the plan gives up in this thread, for example because it would have to read the rows of a
+ * Parquet file, `inWorker` starts it again in a query worker.
+ */
 export class InPlaceRun implements PageSource {
   readonly isImmediate = true;
   readonly #run: ThreadRun;
@@ -42,7 +50,7 @@ export class InPlaceRun implements PageSource {
     if (result.kind === 'given-up') {
       await this.#run.close();
       if (this.#isOver) throw new RunFailure('cancelled', 'cancelled');
-      // From here on the other run releases the rows.
+      // The worker's run takes over the duty to release the snapshot.
       this.#other = assertDefined(this.#inWorker, 'query workers')();
       return await this.#other.page(request);
     }

@@ -1,18 +1,20 @@
 /**
  * Limits the memory of running queries. DuckDB accounts for the memory of its operators, but not
  * for that of expressions and functions, so a few nested functions could exhaust the machine's
- * memory unnoticed.
+ * memory unnoticed. The watch therefore measures the process's resident memory (RSS). If queries
+ * hold too much of it, worker-pool.ts stops those that are computing a *page* of their result.
  *
  *   RSS ─┬─ accounted for: memory store, object cache, threads other than query workers
  *        ├─ baseline: held while no page is in progress
  *        └─ the rest, attributed to queries ── over the limit? ──► `onExceeded`
  *
- * Caches and garbage give way first: `reclaim` is called when queries near their limit, and has time
- * to take effect before a query is stopped, unless the process is at its own limit.
+ * When queries near their limit, `reclaim` is called first, to shrink caches and collect garbage.
+ * It gets some time to take effect before a query is stopped, unless the process is at its own
+ * limit.
  *
- * Memory is checked a few times per second. Between checks, and where the engine cannot be
- * interrupted, functions check the free memory before they build large values (size-functions.ts).
- * The ceiling is shared with the workers for this purpose.
+ * Memory is checked a few times per second. Between checks, and where DuckDB cannot be interrupted,
+ * SQL functions check the free memory before they build large values (functions/size-functions.ts).
+ * For this purpose, the workers can read the limit in the shared buffer `ceiling`.
  *
  * Memory that the allocator retains after a query is not charged to the next one. On an idle
  * server, this baseline is measured while no page is in progress. On a server that is never idle,
@@ -63,6 +65,7 @@ export class MemoryWatch {
   readonly #ceiling = new Float64Array(this.ceiling);
   readonly #options: MemoryWatchOptions;
   readonly #stopTimer: () => void;
+  /** Unaccounted bytes that are not attributed to the running queries. */
   #baselineBytes: number;
   /** Bytes that were not accounted for when no page was being made the last time. */
   #idleBytes: number;
@@ -70,7 +73,7 @@ export class MemoryWatch {
   #grace = 0;
   /** Number of consecutive checks at which queries were near their limit. */
   #reclaiming = 0;
-  /** The newest page that was being made at the last stop. */
+  /** The number of the newest page when queries were last stopped, or 0 if no stop is pending. */
   #stopped = 0;
 
   constructor(options: MemoryWatchOptions) {
@@ -81,6 +84,11 @@ export class MemoryWatch {
     this.#stopTimer = options.timers.every(QUERY_MEMORY_CHECK_MS, () => this.check());
   }
 
+  /**
+   * Measures the memory. If queries hold too much, the first of these that applies happens: wait
+   * for reclaimed memory, wait for stopped queries to free theirs, add memory that ended queries
+   * have left behind to the baseline, or stop the queries.
+   */
   check(): void {
     const { queryBytesMax, process, pages, accountedBytes, onChecked, onExceeded } = this.#options;
     const unaccounted = this.#unaccounted();
@@ -107,7 +115,9 @@ export class MemoryWatch {
     }
   }
 
-  /** Returns whether it is worth waiting for the memory that is being reclaimed. */
+  /**
+   * Reclaims memory if queries are near their limit. Returns whether it is worth waiting for that.
+   */
   #reclaim(isNearLimit: boolean): boolean {
     const { budget, process } = this.#options;
     this.#reclaiming = isNearLimit ? this.#reclaiming + 1 : 0;

@@ -1,4 +1,4 @@
-/** The metrics of the worker pool as a whole. */
+/** The Prometheus metrics about the memory of all query workers, which worker-pool.ts updates. */
 import { Gauge } from 'prom-client';
 import { Counter } from '../../../host/metrics/hot-metrics.ts';
 import type { Registry } from '../../../host/metrics/metrics.ts';

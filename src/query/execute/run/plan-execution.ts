@@ -1,4 +1,13 @@
-/** Runs a physical plan whose exchanges have run, in the calling thread. */
+/**
+ * Opens the operators of a physical plan in the calling thread, and returns the result as a stream
+ * of rows. thread-run.ts calls it. The root of the plan is one of two kinds:
+ *
+ *     output   one operator, whose rows are sorted and limited without DuckDB (direct-stream.ts)
+ *     sql      SQL for DuckDB, which reads the output of each input operator as a table
+ *
+ * The plan's *exchanges*, which have other threads or processes run parts of it, must have been
+ * replaced with their results (service/run-exchanges.ts).
+ */
 
 import { assertDefined } from '../../../base/assert.ts';
 import { sumOf } from '../../../base/numbers/arithmetic.ts';
@@ -24,7 +33,7 @@ export class PlanExecution {
   readonly #thread: ReadingThread;
   readonly #context: RunContext;
   readonly #opened: OpenOperator[] = [];
-  /** The tables that the engine has been given. */
+  /** The ids of the inputs that are registered with DuckDB, and that close() has to drop. */
   readonly #engineScans: number[] = [];
 
   constructor(thread: ReadingThread, context: RunContext) {
@@ -32,30 +41,39 @@ export class PlanExecution {
     this.#context = context;
   }
 
-  /** The share of the rows that has been read. Fragments were read before the plan began. */
+  /**
+   * The share of the rows that has been read, from 0 to 1. Rows that other threads or processes
+   * have read for exchanges are not counted.
+   */
   get progress(): number {
     const rows = sumOf(this.#opened, ({ rowsOpened }) => rowsOpened);
     if (rows === 0) return this.#opened.length === 0 ? 0 : 1;
     return Math.min(1, sumOf(this.#opened, ({ rowsRead }) => rowsRead) / rows);
   }
 
-  /** The error of a streamed scan, which the engine may not report. */
+  /** The error of a scan that DuckDB has been reading from, which DuckDB itself may not report. */
   get failure(): unknown {
     return this.#opened.find(({ failure }) => failure !== undefined)?.failure;
   }
 
-  /** Resolves with the rows of the root, or with undefined if an operator gives up. */
+  /**
+   * Resolves with the rows of the root, or with undefined if an operator gives up because it
+   * exceeds a limit.
+   */
   open(root: Sql | Output): Promise<ResultStream | undefined> {
     return root.kind === 'sql' ? this.#sql(root) : this.#output(root);
   }
 
-  /** The rows of the root must have been closed. */
+  /** Closes the operators. The stream that open() has returned must be closed first. */
   async close(): Promise<void> {
     for (const opened of this.#opened) if (opened.close) await opened.close();
     for (const id of this.#engineScans) this.#thread.engine?.dropScan(id);
   }
 
-  /** Reads only the newest or oldest bins if these have all groups that the result needs. */
+  /**
+   * Opens a plan without SQL. If it has a LIMIT and is sorted by time bin, only the newest or
+   * oldest bins are aggregated at first. All rows are read only if those bins have too few groups.
+   */
   async #output({ input, result }: Output): Promise<ResultStream | undefined> {
     if (input.kind === 'aggregate' && result.limit !== undefined) {
       for (const { aggregate, groupsWanted } of nearBins(input, result)) {

@@ -1,6 +1,8 @@
 /**
- * Entry point of a query worker. It opens the engine, then runs statements and encodes result pages
- * at the main thread's request (worker-protocol.ts).
+ * The entry point of a *query worker*, a thread that runs queries so that the main thread stays
+ * free. It opens its own DuckDB instance (the engine), then runs statements and encodes pages of
+ * their results at the main thread's request (worker-protocol.ts). query-worker.ts starts the
+ * thread, and thread-run.ts executes each *run*, that is, each statement or part of one.
  *
  * The thread exits only after all runs have been interrupted and closed. Exiting while a statement
  * runs would abort the whole process.
@@ -42,6 +44,7 @@ const files: FilesLocation = {
 const runs = new Map<number, ThreadRun>();
 const pinClients = new Map<number, PinClient>();
 
+// Lower the thread's priority before DuckDB starts its own threads, which inherit it.
 giveWay();
 const engine = await openEngine({
   memoryLimitBytes: settings.memoryBytesMax,
@@ -52,6 +55,7 @@ const engine = await openEngine({
   spillTaken: () => files.takenBytes,
   allowedDirectories: settings.allowedDirectories,
 });
+// SQL functions call this check before they build a large value (memory-watch.ts).
 registerFunctions(engine, (bytes) => {
   if (systemMemory.residentBytes() + bytes <= (ceiling[0] ?? 0)) return;
   throw new EngineError('out-of-memory', 'the process holds as much memory as it may');
@@ -67,6 +71,7 @@ joinMemoryBudget('query', {
   caches: { summary_cache: summaries, zone_map_cache: ZONE_MAPS, ordinal_cache: ordinals },
 });
 
+/** Sends a message to the main thread. The buffers of `memory` are transferred, not copied. */
 function send(message: FromWorker, memory: readonly ArrayBufferView[] = []): void {
   post(port, message, memory);
 }
@@ -107,6 +112,9 @@ function start({ run, work, ...message }: Extract<ToWorker, { readonly kind: 'ru
   runs.set(run, new ThreadRun(thread, work, pinClients.get(run)?.pinObject));
 }
 
+/**
+ * Computes and sends the next page. The run ends if that is the last, or if it fails or gives up.
+ */
 async function makePage(
   run: number,
   threadRun: ThreadRun,
@@ -142,5 +150,6 @@ port.on('message', (message: ToWorker) => void handle(message));
 saveCompileCache();
 boundBacktracking();
 send({ kind: 'ready' });
-// Loading has nearly filled the initial heap, so the first query would pay for this collection.
+// Loading modules has nearly filled the initial heap. Collect now, so that the first query does not
+// have to.
 collectGarbageAfter(0);

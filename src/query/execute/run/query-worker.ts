@@ -1,6 +1,8 @@
 /**
- * The main thread's handle to one query worker: it starts the thread, numbers its runs, and matches
- * responses to requests.
+ * The main thread's handle to one query worker, a thread that runs queries (query-thread.ts). It
+ * starts the thread, and matches the thread's responses to requests. worker-pool.ts owns the
+ * handles. A *run* is one statement, or one part of a statement, whose result is requested page by
+ * page.
  *
  *   starting ──► running ──────────────────────────────────────────► ended
  *                   └── a cancelled run does not end ──► retired ──►──┘
@@ -31,8 +33,10 @@ interface PendingPage {
   readonly reject: (failure: unknown) => void;
 }
 
+/** A run whose end the worker has not reported yet. */
 interface OpenRun {
   readonly release: () => void;
+  /** Serves the worker's requests to fetch files, and to keep them on disk while it reads them. */
   readonly pins: PinServer | undefined;
   /** Why the main thread has ended the run. The worker may have finished the run before. */
   ended: RunFailureKind | undefined;
@@ -123,7 +127,10 @@ export class QueryWorker {
     return this.#making().length;
   }
 
-  /** Starts a statement or fragment. `release` is called when it no longer reads shared memory. */
+  /**
+   * Starts a run, and returns its number. `release` is called when the run no longer reads shared
+   * memory.
+   */
   start(work: Work, release: () => void, pinObject?: PinObject): number {
     const run = ++this.#lastRun;
     if (this.#state === 'ended') {
@@ -145,7 +152,11 @@ export class QueryWorker {
     return run;
   }
 
-  /** Makes the next page of a run, one page at a time. Rejects with RunFailure, or as a fetch has. */
+  /**
+   * Requests the next page of a run. Only one request may be pending for each run. Resolves with
+   * undefined if an operator gives up. Rejects with RunFailure, or with the error of a file that
+   * could not be fetched.
+   */
   page(run: number, request: PageRequest): Promise<EncodedPage | undefined> {
     const open = this.#runs.get(run);
     if (!open || open.ended) {
@@ -223,6 +234,9 @@ export class QueryWorker {
     else pending?.reject(run.pins?.error ?? new RunFailure(message.failure, message.text));
   }
 
+  /**
+   * Adds a `free` function to a page in a reusable buffer, which returns the buffer to the worker.
+   */
   #withFree(page: EncodedPage): EncodedPage {
     const { rows } = page;
     if (!isSparePage(rows.buffer)) return page;

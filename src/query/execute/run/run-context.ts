@@ -1,4 +1,8 @@
-/** The context of the operators of one run. */
+/**
+ * The state that all operators of one run share, where a run is the execution of one plan in one
+ * thread (thread-run.ts). Through this context they notice a cancellation, fetch files, and record
+ * their work for EXPLAIN ANALYZE.
+ */
 
 import { ServiceError } from '../../../base/errors.ts';
 import { nextTurn } from '../../../host/timers.ts';
@@ -8,7 +12,10 @@ import type { RunContext } from '../../../scan/api.ts';
 
 const CLOSED = 'closed';
 
-/** Interrupts a run: at its next yield to the event loop, or immediately inside the engine. */
+/**
+ * The context of a run. After interrupt(), the run fails when it next yields to the event loop.
+ * Work inside DuckDB and waits for files are interrupted immediately.
+ */
 export class Interruption implements RunContext {
   readonly readings: Reading[] = [];
   readonly fetch: RunContext['fetch'];
@@ -23,6 +30,7 @@ export class Interruption implements RunContext {
     this.fetch = pinObject && fetchBy(this.#interruptible(pinObject));
   }
 
+  /** Wraps `pinObject`, so that interrupt() ends the wait for a fetch, and its error is kept. */
   #interruptible(pinObject: PinObject): PinObject {
     this.#stops ??= new Set();
     const stops = this.#stops;
@@ -43,6 +51,7 @@ export class Interruption implements RunContext {
     };
   }
 
+  /** Yields to the event loop, and throws if the run has been interrupted. Long loops call it. */
   async turn(): Promise<void> {
     await nextTurn();
     if (this.#isOver) throw new RunFailure('cancelled', 'cancelled');

@@ -1,7 +1,14 @@
 /**
- * Runs a physical plan or a read request inside a thread. The run opens on the first page request,
- * produces its pages sequentially, and is closed once. A read request, and a plan whose root is
- * PromQL, have one page.
+ * Executes one piece of work in the current thread, and returns its result in pages. Query workers
+ * use it (query-thread.ts), and so do the main thread and request threads for small queries
+ * (in-place-run.ts, threads/small-queries.ts). The work is one of these:
+ *
+ *     a physical plan   a whole query, with as many pages as its result needs
+ *     a read request    a read of stored rows for another thread or a cache, with one page
+ *     a subplan         SQL or PromQL over a share of a query's rows, with one page
+ *
+ * A plan whose root is PromQL has one page, too. The run opens on the first page request, produces
+ * its pages sequentially, and is closed once.
  */
 
 import { assertDefined } from '../../../base/assert.ts';
@@ -69,11 +76,15 @@ export class ThreadRun {
     this.#execution = new PlanExecution(thread, this.#context);
   }
 
-  /** The error of a fetch that has failed the run. Only the main thread has the real one. */
+  /**
+   * The error of a file fetch that has failed the run. It is the original error only if the run is
+   * in the main thread.
+   */
   get fetchError(): unknown {
     return this.#context.fetchError;
   }
 
+  /** Computes the next page. It never rejects: a failure is returned as a result. */
   page(request: PageRequest): Promise<PageResult> {
     this.#working = this.#result(request);
     return this.#working;
@@ -95,6 +106,7 @@ export class ThreadRun {
       const page = await ('root' in work ? this.#measured(work, request) : this.#read(work));
       return page === undefined ? { kind: 'given-up' } : { kind: 'page', page };
     } catch (thrown) {
+      // If a scan has failed, its error is the cause of whatever DuckDB has thrown.
       const error = this.#execution.failure ?? thrown;
       if (error instanceof EngineError) return failed(error);
       if (error instanceof EvaluationError)
@@ -105,6 +117,7 @@ export class ThreadRun {
     }
   }
 
+  /** Runs a read request or a subplan. Its result is in the `read` field of a page without rows. */
   async #read(request: ReadRequest | Subplan): Promise<EncodedPage | undefined> {
     const read = await (request.kind === 'subplan'
       ? timed(readingOf(request, this.#context), () => this.#subplan(request))
@@ -123,12 +136,14 @@ export class ThreadRun {
       const blocks = this.#stream && (await resultBlocks(subplan, this.#stream, this.#context));
       return blocks && { ...blocks, tiles: [], readings: this.#context.readings };
     } catch (error) {
-      // Other workers have no more memory, but the member that has planned it may.
+      // Give up instead of failing. Other workers have no more memory than this one, but the
+      // process that has planned the query may be able to run it by itself.
       if (error instanceof EngineError && error.kind === 'out-of-memory') return undefined;
       throw error;
     }
   }
 
+  /** Computes a page, and for EXPLAIN ANALYZE records its time and size. */
   #measured(plan: PhysicalPlan, request: PageRequest): Promise<EncodedPage | undefined> {
     const meter = readingOf(plan.root, this.#context);
     if (meter === undefined) return this.#page(plan, request);

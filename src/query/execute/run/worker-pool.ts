@@ -1,16 +1,18 @@
 /**
- * A fixed-size pool of worker threads that run statements, so that a heavy query never delays write
- * acknowledgements in the main thread.
+ * A fixed-size pool of *query workers*, the threads that run statements, so that a heavy query
+ * never delays write acknowledgements in the main thread. run() executes a whole physical plan,
+ * whose result is requested page by page. read() executes a *fragment*, one thread's share of a
+ * plan. The caches also have their data decoded here.
  *
- *   run(plan) ───────► the least loaded worker ──► Run: page(), page(), … or cancel()
- *   read(fragment) ──►            "            ──► groups or rows
+ *     run(plan) ───────► the least loaded worker ──► page(), page(), … or cancel()
+ *     read(fragment) ──►            "            ──► groups or rows
  *
  * If a worker dies, its runs fail and a replacement is started. A worker that ignores a cancel is
  * also replaced, but may finish its runs. Every snapshot is released exactly once, after its last
  * reader. If the process uses too much memory (memory-watch.ts), the runs with a page in progress
  * are stopped.
  *
- * statement-pages.ts limits how many statements run concurrently.
+ * The pool has no queue. service/statement-pages.ts limits how many statements run concurrently.
  */
 
 import { assertDefined } from '../../../base/assert.ts';
@@ -93,8 +95,9 @@ export class WorkerPool {
   }
 
   /**
-   * Resolves when no page is in progress, or after a limited time, so that background work also
-   * advances under constant load. It always pauses first, to let a prepared statement start.
+   * Makes background work wait for queries. Resolves when no page is in progress, or after a
+   * limited time, so that such work also advances under constant load. It always pauses first, to
+   * let a prepared statement start.
    */
   async giveWay(): Promise<void> {
     for (let waitedMs = 0; waitedMs < GIVE_WAY_MS_MAX; waitedMs += GIVE_WAY_POLL_MS) {
@@ -114,17 +117,19 @@ export class WorkerPool {
   }
 
   /**
-   * `release` is called once, when the statement's sources are no longer being read. `pinObject`
-   * is needed for the objects that are not pinned yet.
+   * Starts a plan in a worker. `release` is called once, when the statement's sources are no longer
+   * being read. `pinObject` is needed if the run has to fetch files, or keep them on disk, as it
+   * reads them.
    */
   run(plan: PhysicalPlan, release: () => void, pinObject?: PinObject): Attempt {
     return this.#start(this.#leastLoaded(), plan, release, pinObject);
   }
 
   /**
-   * Reads a fragment whose sources are open, or decodes an object. Resolves with undefined if there
-   * are too many groups. Rejects with RunFailure. Settles only after the worker has stopped reading
-   * the sources.
+   * Runs a fragment, or another request with a single result. The caller must keep its sources
+   * valid until the promise settles, which happens only after the worker has stopped reading them.
+   * Resolves with undefined if the fragment gives up, for example on too many groups. Rejects with
+   * RunFailure.
    */
   async read(
     fragment: ReadRequest | Subplan,
@@ -151,8 +156,8 @@ export class WorkerPool {
   }
 
   /**
-   * Decodes an object into memory that the store has lent.
-   * Rejects with RunFailure. Nothing uses the memory any more when the promise settles.
+   * Decodes an object (a Parquet file) for the object cache, into memory that the memory store has
+   * lent. Rejects with RunFailure. The worker no longer uses that memory when the promise settles.
    */
   async decode(
     { resident: object }: DecodableObject,
@@ -195,6 +200,7 @@ export class WorkerPool {
     stopTimer();
   }
 
+  /** Lists the page as in progress until it settles, for the memory watch and for giveWay(). */
   async #counted<Page>(page: Promise<Page>): Promise<Page> {
     const number = ++this.#lastPage;
     this.#pagesInProgress.add(number);
@@ -263,7 +269,10 @@ export class WorkerPool {
     return worker;
   }
 
-  /** Replaces a worker that hangs, unless too many hang already. Then it continues to get runs. */
+  /**
+   * Replaces a worker that has ignored a cancel. If too many retired workers are still running, it
+   * stays in the pool instead, and continues to get runs.
+   */
   #retire(worker: QueryWorker): void {
     const index = this.#workers.indexOf(worker);
     if (this.#stopping || index < 0 || this.#retired.size >= WORKERS_RETIRED_MAX) return;
@@ -273,7 +282,10 @@ export class WorkerPool {
     worker.retire();
   }
 
-  /** If a worker died while it started, the next one probably would, too, so it starts later. */
+  /**
+   * Replaces a worker that has died. If it died while starting, the next one probably would too, so
+   * that one is started after a delay.
+   */
   #replace(worker: QueryWorker, error: Error | undefined, died: 'starting' | 'running'): void {
     if (this.#stopping) return;
     this.#options.logger.error({ err: error, died }, 'query worker ended; starting another');

@@ -1,5 +1,7 @@
 /**
- * The messages between the main thread and a query worker.
+ * The messages between the main thread (query-worker.ts) and a thread that runs queries
+ * (query-thread.ts). A *run* is one statement or one part of it. *Slabs* are the blocks of shared
+ * memory that hold the rows. To *pin* an object is to keep its file on the local disk.
  *
  *   main ── run ──►  worker        starts a statement or fragment, with the slabs it may need
  *   main ── page ─►  worker ── page | failed ──► main      one response for each requested page
@@ -36,7 +38,7 @@ export type ToWorker =
 export type FromWorker =
   | { readonly kind: 'ready' }
   | { readonly kind: 'pong' }
-  /** The page is undefined if an operator has given up. */
+  /** The page is undefined if an operator has given up, because it would exceed a limit. */
   | { readonly kind: 'page'; readonly run: number; readonly page: EncodedPage | undefined }
   | {
       readonly kind: 'failed';

@@ -1,6 +1,11 @@
 /**
- * The result of EXPLAIN ANALYZE: it runs the statement to its end, drops the rows, and returns the
- * plan with the work of each operator and the time of each step.
+ * Produces the result of EXPLAIN ANALYZE. It runs the statement to its end, discards the rows, and
+ * returns the plan with the work of each operator and the time of each step. statement-pages.ts
+ * creates one Analysis for such a statement.
+ *
+ * Each operator has a *meter*, the number under which it reports a *reading*: its rows, bytes and
+ * time. Readings arrive with the last page, and with the results of *exchanges*, the operators that
+ * have other threads or processes run fragments of the plan.
  */
 
 import { sumOf } from '../../../base/numbers/arithmetic.ts';
@@ -32,7 +37,10 @@ export class Analysis {
     this.#clock = clock;
   }
 
-  /** Only the plan that runs to its end is shown. */
+  /**
+   * Discards the readings when the statement is prepared again. Only the plan that runs to its end
+   * is shown.
+   */
   restart(analyzed: Analyzed): void {
     this.#analyzed = analyzed;
     this.#readings = [];
@@ -43,6 +51,7 @@ export class Analysis {
     this.#exchangeMs.set(exchange, ms);
   };
 
+  /** Collects the readings of all fragments, and adds one for each exchange. */
   addResults(results: ExchangeResults): void {
     this.#results = results;
     for (const [exchange, own] of results) {
@@ -72,7 +81,7 @@ export class Analysis {
     };
   }
 
-  /** Returns the pages of the report on this result. */
+  /** Returns the pages of the report. The first request reads all of `result`. */
   reportOn(result: PageSource): PageSource {
     let report: FixedPages | undefined;
     return {
@@ -117,7 +126,9 @@ export class Analysis {
   }
 }
 
-/** Returns a line for each scan with fragments, which lists their readers. */
+/**
+ * Returns a line for each scan with fragments, which lists the threads or processes that ran them.
+ */
 function readersLines(results: ExchangeResults): readonly string[] {
   const byScan = new Map<number, FragmentResult[]>();
   for (const [{ fragments }, own] of results) {

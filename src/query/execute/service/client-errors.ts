@@ -1,11 +1,17 @@
-/** The errors that clients get when a query fails after it has begun. */
+/**
+ * Converts the failures of a running query into the errors that clients get, with advice where the
+ * client can do something about them.
+ */
 import { assertNever } from '../../../base/assert.ts';
 import { ServiceError, validation } from '../../../base/errors.ts';
 import { QUERY_DURATION_MS_MAX } from '../../../base/limits/query.ts';
 import type { RunFailure } from '../../../operators/api.ts';
 import type { BucketError } from '../../../substrate/buckets/api.ts';
 
-/** The reason of an internal failure is only logged. */
+/**
+ * The client is not told the reason of an internal failure, only the id under which the caller has
+ * logged it.
+ */
 export function errorOfFailure({ kind, message }: RunFailure, queryId: string): ServiceError {
   switch (kind) {
     case 'user':

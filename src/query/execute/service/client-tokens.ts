@@ -1,8 +1,11 @@
 /**
- * Makes Query calls idempotent by ClientToken. For five minutes, the same token with the same
+ * The two kinds of tokens in the Query API, which statements/service/query-service.ts uses.
+ * PageTokens are those with which a client requests the next page of a result.
+ *
+ * ClientTokens make Query calls idempotent. For five minutes, the same ClientToken with the same
  * request refers to the same query. The token is rejected with a different request, or after five
  * minutes, until it is forgotten after four hours. A statement that changes a table can be repeated
- * for longer, as long as there is evidence of its outcome.
+ * for longer, as long as its outcome is known.
  *
  * SDKs generate a new token for every call and reuse it when they retry the call.
  */
@@ -38,7 +41,8 @@ const TOKEN_BYTES = 700;
 export class ClientTokens {
   readonly #clock: Pick<Clock, 'nowMs'>;
   /**
-   * Only the size is limited. For a maximum number, the cache would allocate its memory at once.
+   * The cache is limited by bytes only. With a limit on the number of entries, LRUCache would
+   * allocate memory for all of them at once.
    */
   readonly #uses = new LRUCache<string, TokenUse>({
     maxSize: BYTES_MAX,
@@ -54,9 +58,10 @@ export class ClientTokens {
   }
 
   /**
-   * Returns the id of the query that the same request has begun. Throws ValidationException if the
-   * token may not be used. `isKnownChange` says whether that query has changed a table, or is doing
-   * so, and whether the repeated call would get its result.
+   * Returns the id of the query that an earlier call with this token has begun, or undefined if the
+   * token is new. Throws ValidationException if the token may not be used. `isKnownChange` says
+   * whether that query has changed a table or is doing so, and the repeated call would get its
+   * result. The token then stays usable after five minutes.
    */
   earlier(request: TokenRequest, isKnownChange?: (queryId: string) => boolean): string | undefined {
     const use = this.#uses.get(keyOf(request));
@@ -77,7 +82,7 @@ export class ClientTokens {
     const { sql, maxRows, insights } = request;
     const atMs = this.#clock.nowMs();
     this.#uses.set(keyOf(request), { sql, maxRows, insights, queryId, atMs });
-    // This frees forgotten tokens, oldest first. It ends at the new token at the latest.
+    // Free expired tokens, least recently used first. The loop ends at the new token at the latest.
     while (atMs - this.#uses.rvalues().next().value!.atMs >= FORGOTTEN_MS) this.#uses.pop();
   }
 
@@ -91,16 +96,7 @@ function keyOf({ caller, clientToken }: TokenRequest): string {
   return `${caller.accessKeyId} ${clientToken}`;
 }
 
-/**
- * Makes and checks the tokens by which clients ask for the next page:
- *
- *   base64url( "<query id>.<page number>.<serial>.<mac>" ),  mac = first 16 bytes of HMAC-SHA256
- *
- * All tokens are different, even those for the same page. A client that has waited in vain for a
- * page gets a new token for it, because botocore gives up if it gets the same token twice.
- *
- * The key exists as long as the process, as do the results.
- */
+/** The page that a token refers to. */
 export interface PageToken {
   readonly queryId: string;
   readonly page: number;
@@ -108,6 +104,16 @@ export interface PageToken {
 
 const MAC_BYTES = 16;
 
+/**
+ * Makes and checks the tokens by which clients request the next page:
+ *
+ *     base64url( "<query id>.<page number>.<serial>.<mac>" ),  mac = first 16 bytes of HMAC-SHA256
+ *
+ * All tokens are different, even those for the same page. If a page is not ready in time, the
+ * client gets a new token for it, because botocore gives up if it gets the same token twice.
+ *
+ * The key exists only as long as the process, as do the results.
+ */
 export class PageTokens {
   readonly #key = randomBytes(32);
   #issued = 0;

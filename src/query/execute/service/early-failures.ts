@@ -1,11 +1,13 @@
 /**
- * Runs a query again if it may have failed in a row that it excludes.
+ * Runs a query again if its error may come from a row that is not part of its result.
+ * statement-pages.ts wraps the pages of every query with this.
  *
- * Some fast paths compute values before the joins and conditions that decide whether they are
- * needed. DuckDB evaluates a cast below a join (lower/evaluation-order.ts). Kernels and subplans
- * add up partial groups, whose sums may overflow although the group is dropped later or its total
- * fits. Such a failure is not the query's, so the query runs again without these fast paths, and
- * the outcome of that run counts. This is possible only until the first page has been returned.
+ * Some optimisations (fast paths) compute values before the joins and conditions that decide
+ * whether they are needed. DuckDB may evaluate a cast below a join (lower/evaluation-order.ts).
+ * Two-phase aggregation adds up partial groups, whose sums may overflow although the group is
+ * dropped later or its total fits. The query as written would not fail, so it runs again without
+ * these fast paths, and the outcome of that run counts. This is possible only until the first page
+ * has been returned.
  */
 import type { FastPath } from '../../../base/fast-paths.ts';
 import { RunFailure } from '../../../operators/api.ts';
@@ -13,11 +15,16 @@ import type { Attempt, PageSource } from '../../results/pages.ts';
 import type { PreparedQuery } from '../prepare/open-statement.ts';
 import { FallbackPages } from './fallback-pages.ts';
 
-/** This is compared exactly, because the message for an overflow of `+` begins with it too. */
+/**
+ * The message of a sum that overflows. It is compared exactly, because the message for an overflow
+ * of `+` begins with the same words.
+ */
 const SUM_OVERFLOW = 'bigint addition overflow';
+/** The fast paths that compute partial sums. */
 const PARTIAL_SUMS: readonly FastPath[] = ['kernels', 'subplans', 'remote_aggregation'];
 
 /**
+ * Returns the pages of `rows`, or those of `again` if the first page fails with such an error.
  * `disabled` are the fast paths that earlier runs have ruled out. `again` gets these and at least
  * one more, so the number of runs is limited.
  */
@@ -41,6 +48,7 @@ export function withoutEarlyFailures(
       if (hasPage || !(error instanceof RunFailure) || error.kind !== 'user') throw error;
       suspects = suspectsOf(error, fastPaths.used).filter((path) => !disabled.includes(path));
       if (suspects.length === 0) throw error;
+      // An undefined page makes FallbackPages start the other run.
       return undefined;
     }
   };
@@ -48,6 +56,7 @@ export function withoutEarlyFailures(
   return new FallbackPages(first, () => again([...disabled, ...suspects]));
 }
 
+/** Returns the fast paths that may have caused the failure. */
 function suspectsOf({ message }: RunFailure, used: ReadonlySet<FastPath>): readonly FastPath[] {
   const isPartial = message === SUM_OVERFLOW && PARTIAL_SUMS.some((path) => used.has(path));
   if (isPartial) return PARTIAL_SUMS;

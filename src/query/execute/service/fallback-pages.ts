@@ -1,4 +1,9 @@
-/** Runs a statement in another way if an operator gives up, which happens before any page. */
+/**
+ * A source of result pages that switches to a second run of the statement if the first *gives up*.
+ * A run gives up by resolving its first page with undefined, so no row is ever returned twice.
+ * statement-pages.ts uses this when an operator exceeds a limit, and early-failures.ts after
+ * certain errors.
+ */
 
 import { RunFailure } from '../../../operators/api.ts';
 import type { Attempt, EncodedPage, PageRequest, PageSource } from '../../results/pages.ts';

@@ -1,8 +1,9 @@
 /**
- * Plans and validates long statements over several turns of the event loop, so that other requests
- * wait for one step at most:
+ * Plans and validates statements with a very long text without blocking the main thread.
+ * statement-preparer.ts passes the work here as a generator. Each of its steps runs in its own turn
+ * of the event loop, so other requests wait for one step at most:
  *
- *     tokens, in slices ┊ syntax tree ┊ depth check ┊ analysis ┊ plan ┊ catalog check, scans, SQL
+ *     lexing (several steps) ┊ syntax tree ┊ depth check ┊ analysis ┊ plan ┊ catalog check
  *
  * One statement is processed at a time, because its trees can take tens of megabytes.
  */
@@ -50,7 +51,11 @@ export class LongStatements {
   }
 }
 
-/** Plans a statement. The result is valid for the state of the catalog at the last step. */
+/**
+ * Plans a statement in steps, and starts again if the catalog has changed meanwhile in a way that
+ * may affect it. The last attempt does not pause, so the result is always valid for the current
+ * catalog.
+ */
 export function* planUntilCurrent(sql: string, deps: PlanningDeps): Steps<PlannedStatement> {
   const { catalog, caller, clock } = deps;
   for (let tries = 1; tries < PLANNING_TRIES_MAX; tries++) {
@@ -66,6 +71,7 @@ export function* planUntilCurrent(sql: string, deps: PlanningDeps): Steps<Planne
   return planStatement(sql, deps, nowNanos(clock));
 }
 
+/** Whether a plan that was made for the catalog `before` is certainly valid for `now`. */
 function isCurrent(planned: PlannedStatement, before: AccountState, now: AccountState): boolean {
   if (before.databases !== now.databases) return false;
   if (before.tables === now.tables) return true;

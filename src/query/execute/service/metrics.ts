@@ -1,4 +1,6 @@
-/** The metrics of queries. */
+/**
+ * Defines the Prometheus metrics of queries, which the main thread and the request threads update.
+ */
 import { Gauge } from 'prom-client';
 import { Counter, Histogram } from '../../../host/metrics/hot-metrics.ts';
 import type { Registry } from '../../../host/metrics/metrics.ts';

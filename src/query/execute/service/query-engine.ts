@@ -1,7 +1,11 @@
 /**
- * The query engine, which only reads: it turns the text of a query into pages of rows. Statements
- * that change something lie in higher layers. They get their analysed form from the engine, and
- * call it for the rows that they need.
+ * The entry point of query execution, which turns the text of a query into pages of rows. It has
+ * two halves: statement-preparer.ts plans a statement and takes its snapshot, and
+ * statement-pages.ts runs it. statements/ calls them one after the other for client requests.
+ * rows() and metrics() do both, for reads that need no paging by a client.
+ *
+ * The engine only reads. Statements that change something are executed in higher layers, which get
+ * their analysed form from the engine, and call it for the rows that they need.
  */
 
 import { assert } from '../../../base/assert.ts';
@@ -21,7 +25,8 @@ import type { PreparerOptions, StatementRequest } from './statement-preparer.ts'
 import { StatementPreparer } from './statement-preparer.ts';
 
 /**
- * Runs SQL of DuckDB over local files. `types` are those of its columns. Rejects with RunFailure.
+ * Runs SQL in DuckDB's own dialect over local files. `types` are those of its result columns.
+ * Rejects with RunFailure.
  */
 export type ExecuteSql = (
   sql: string,
@@ -29,8 +34,8 @@ export type ExecuteSql = (
 ) => Promise<readonly ResultRow[]>;
 
 /**
- * A read of the server's own, which no client pages through. With `read` or `promql`, the text in
- * `sql` only describes it for the log.
+ * A read whose result the server consumes itself, instead of a client that requests its pages. With
+ * `read` or `promql`, the text in `sql` only describes it for the log.
  */
 export interface OwnRead extends Pick<StatementRequest, 'caller' | 'sql' | 'read' | 'promql'> {
   readonly signal: AbortSignal;
@@ -68,7 +73,10 @@ export class QueryEngine {
     }
   }
 
-  /** Resolves with the response to a request about a table's metrics. Throws ServiceError. */
+  /**
+   * Runs a request of Prometheus's protocols, and resolves with the encoded response. Throws
+   * ServiceError.
+   */
   async metrics(read: OwnRead & { readonly promql: MetricsRequest }): Promise<Uint8Array> {
     let response: Uint8Array = new Uint8Array();
     const request = { ...VALUES_PAGE, encoding: undefined };
@@ -76,7 +84,10 @@ export class QueryEngine {
     return response;
   }
 
-  /** Returns a function whose SQL takes turns with the queries of the account. */
+  /**
+   * Returns a function that runs SQL in a query worker. It waits in the same queue as the queries
+   * of the sender's account.
+   */
   sqlOverFiles(
     sender: Parameters<StatementPages['pagesOfPlan']>[1],
     signal: AbortSignal,

@@ -1,6 +1,10 @@
 /**
- * Computes `QueryInsights`: how far the predicates of a statement limit what is read of its tables,
- * and how large the result is. Of all scans, the one that reads the widest range counts.
+ * Computes the `QueryInsights` of the Timestream API, which tell a user how far the predicates of a
+ * statement limit what is read of its tables, and how large the result is.
+ *
+ * A table has two axes: time, and *space*, which is a hash of the partition key and the series. It
+ * is stored in tiles, each of which covers a range of both. For each axis, the scan that reads the
+ * widest range is reported:
  *
  *     time    from ├───── nanos ─────┤ last      both ends are included
  *     space   0 ├─┤  ├─┤               1         the share that the partition key's values cover
@@ -26,6 +30,7 @@ export interface ScanInsights {
   readonly time: Widest<bigint> | undefined;
 }
 
+/** The largest value of any scan, and the table of that scan. */
 export interface Widest<Value> {
   readonly value: Value;
   readonly table: Pick<TableEntry, 'database' | 'name' | 'partitionKey'>;
@@ -69,7 +74,10 @@ function shareOfSpace({ space, lookedUp }: InsightFacts): number {
   return Number(read) / Number(WHOLE_PLANE.spaceHi);
 }
 
-/** The range ends at the latest time that rows can have, whatever the statement asks for. */
+/**
+ * Returns the length of the scan's time range. It is cut off at the latest time that a row can
+ * have, whatever the statement requests.
+ */
 function nanosBetween({ times }: InsightFacts, now: Nanos): bigint {
   const newest = now + BigInt(FUTURE_WINDOW_MS) * 1_000_000n;
   const last = times.untilTime <= newest ? times.untilTime - 1n : newest;

@@ -1,4 +1,7 @@
-/** What one Query call returns. */
+/**
+ * The response to one call of the Query API: one page of a result, with the token for the next. The
+ * protocol handlers in api/ serialise it.
+ */
 import type { ResultColumn } from '../../analyse/api.ts';
 import type { QueryInsights } from './query-insights.ts';
 

@@ -1,4 +1,11 @@
-/** Runs the exchanges of a physical plan, in other processes and in the local query workers. */
+/**
+ * Runs the *exchanges* of a physical plan. An exchange is the operator that distributes work: it
+ * has a list of *fragments*, small plans that each read a share of the rows, and sends them to the
+ * local query workers or to other processes.
+ *
+ * statement-pages.ts calls this file before it starts the rest of the plan, the *root*, in which
+ * each exchange is then replaced with the results of its fragments.
+ */
 
 import { assertDefined } from '../../../base/assert.ts';
 import {
@@ -16,18 +23,24 @@ export type ExchangeResults = ReadonlyMap<Exchange, readonly FragmentResult[]>;
 
 export interface ExchangeRun {
   readonly account: string;
-  /** Resolves when the root has its files. Fragments fetch their own meanwhile. */
+  /**
+   * Resolves when the files that the root reads have been fetched. That happens while the fragments
+   * run.
+   */
   readonly fetched: Promise<void> | undefined;
   readonly signal: AbortSignal;
-  /** Exchanges that run together, to threads or to processes, are reported with the same time. */
+  /**
+   * Reports how long an exchange took. Those that go to threads run as one request and get the same
+   * time, and so do those that go to processes.
+   */
   readonly onRun?: ((exchange: Exchange, ms: number) => void) | undefined;
 }
 
 type Results = readonly FragmentResult[] | undefined;
 
 /**
- * Resolves with undefined if a fragment gives up. It settles only after all local reads of the
- * fragments have stopped.
+ * Resolves with the results of all exchanges, or with undefined if a fragment gives up because it
+ * exceeds a limit. It settles only after all local reads of the fragments have stopped.
  */
 export async function runExchanges(
   exchanges: readonly Exchange[],
@@ -37,7 +50,10 @@ export async function runExchanges(
   const ending = new AbortController();
   const both = AbortSignal.any([signal, ending.signal]);
   const results = new Map<Exchange, readonly FragmentResult[]>();
-  /** `sent` has what is run for these exchanges, which all go the same way. */
+  /**
+   * Sends the fragments of `sent` in one request, and stores the results under the corresponding
+   * exchanges of `own`. All must go to threads, or all to processes.
+   */
   const run = async (own: readonly Exchange[], sent = own): Promise<void> => {
     if (sent[0] === undefined) return;
     const startMs = options.clock.elapsedMs();
@@ -54,6 +70,7 @@ export async function runExchanges(
   );
   try {
     await Promise.all([...work, fetched]);
+    // A merging exchange reads the results of the exchanges below it, so it runs after them.
     for (const exchange of exchanges.filter(({ merging }) => merging)) {
       const below = exchangesBelow(exchange).map((each) => results.get(each));
       if (!below.every((each) => each !== undefined)) return undefined;
@@ -69,6 +86,10 @@ export async function runExchanges(
 
 type Request = Pick<FragmentsRequest, 'fragments' | 'account'>;
 
+/**
+ * Runs fragments in other processes, with copies of the in-memory rows that they read. A single
+ * server runs them in its own query workers instead.
+ */
 async function send(
   request: Request,
   signal: AbortSignal,
@@ -86,6 +107,7 @@ async function send(
   return sent.kind === 'read' ? sent.rows : undefined;
 }
 
+/** Runs fragments in the query workers of this process. */
 async function readHere(
   request: Request,
   signal: AbortSignal,

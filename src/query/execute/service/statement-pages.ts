@@ -1,12 +1,17 @@
 /**
- * Decides where a prepared query runs:
+ * Runs a prepared query, and returns its result as a source of pages. It is the half of
+ * query-engine.ts that follows statement-preparer.ts. First the query's files are fetched, and its
+ * *exchanges* run, which are the parts that other threads or processes compute (run-exchanges.ts).
+ * The rest of the plan then runs in one thread:
  *
- *     it reads little and needs no SQL ──────────────────────► in this thread, immediately
- *     all others ─► objects fetched, exchanges run ─► admitted ─► in a query worker
+ *     it reads little and needs no SQL ──────────────► in this thread, immediately
+ *     all others ─────────────► wait for a permit ───► in a query worker
  *
- * If an operator gives up, the statement is prepared again: with subplans that merge its groups in
- * partitions, and if it has had subplans or can have none, for one worker. It is also prepared
- * again if it may have failed in a row that it excludes (early-failures.ts).
+ * An operator may *give up* before the first page if it exceeds a limit, such as the number of
+ * groups. The statement is then prepared again, with *subplans*, in which other processes run SQL
+ * on shares of the rows and merge the groups. If it already had subplans or can have none, it is
+ * prepared for one worker. It is also prepared again if it may have failed in a row that it
+ * excludes (early-failures.ts).
  *
  * A page in progress occupies a thread of the process's thread pool. More concurrent pages than
  * cores would only slow each other down and leave no threads for file I/O, so concurrency is
@@ -59,7 +64,7 @@ export interface StatementPagesOptions extends PreparerOptions {
 
 type Runnable = Pick<PreparedQuery, 'physical' | 'release' | 'pinObject'>;
 
-/** Whose turn a statement takes in the queue for workers, and how long it waits. */
+/** The account under which a statement queues for a worker, and how long it may wait. */
 interface Queueing {
   readonly accountId: string;
   readonly queueMsMax: number;
@@ -78,6 +83,9 @@ interface Running {
 /** Makes the result of a statement from the rows of its query, as INSERT and UNLOAD do. */
 export type ConsumeRows = (rows: PageSource) => PageSource;
 
+/**
+ * Requests a page in the encoding that valuesOf() decodes, for rows that the server itself reads.
+ */
 export const VALUES_PAGE: PageRequest = {
   rowsMax: Number.MAX_SAFE_INTEGER,
   bytesMax: QUERY_PAGE_BYTES_MAX,
@@ -86,7 +94,9 @@ export const VALUES_PAGE: PageRequest = {
 
 export class StatementPages {
   readonly #options: StatementPagesOptions;
+  /** Limits the pages that query workers compute at the same time. */
   readonly #permits: Semaphore;
+  /** A further limit for plans that stream the rows of objects to DuckDB (isStreamed()). */
   readonly #streaming = new Semaphore(QUERIES_STREAMING_MAX, { lineMax: QUERIES_WAITING_MAX });
   readonly #mainThread: RunningThread;
 
@@ -113,6 +123,10 @@ export class StatementPages {
     return this.#permits.running > 0;
   }
 
+  /**
+   * Returns the pages of the query's result, or of its EXPLAIN ANALYZE report. The source releases
+   * the query's snapshot when it ends or is cancelled.
+   */
   of(prepared: PreparedQuery, request: StatementRequest, consume?: ConsumeRows): PageSource {
     const analysis = prepared.analyzed && new Analysis(prepared.analyzed, this.#options.clock);
     const rows = this.#retriedRowsOf(prepared, { request, analysis, hasGivenUp: false });
@@ -152,7 +166,10 @@ export class StatementPages {
     }
   }
 
-  /** `disabled` are the fast paths that earlier failures have ruled out. */
+  /**
+   * Runs the query, and again with fewer fast paths after a failure that one of them may have
+   * caused. `disabled` are the fast paths that earlier failures have ruled out.
+   */
   #retriedRowsOf(
     prepared: PreparedQuery,
     running: Running,
@@ -169,6 +186,9 @@ export class StatementPages {
     });
   }
 
+  /**
+   * Fetches the plan's files and runs its exchanges, if it has any, and then runs the rest of it.
+   */
   #rowsOf(prepared: PreparedQuery, running: Running): PageSource {
     const { physical, fetch } = prepared;
     const exchanges = exchangesOf(physical);
@@ -177,7 +197,8 @@ export class StatementPages {
     const release = (): void => {
       prepared.release();
       const [{ handed }, handover] = [this.#options.magnetic, handoverOf(exchanges)];
-      // What cannot be deleted now is collected as an orphan.
+      // Delete the files that the subplans of an UNLOAD have written. Those that cannot be deleted
+      // now are collected as orphans later.
       if (handover) handed.delete(handed.list(handover)).catch(() => {});
     };
     return new FetchedPages(async (signal) => {
@@ -199,6 +220,10 @@ export class StatementPages {
     });
   }
 
+  /**
+   * Continues with the results of the exchanges. If subplans have written the files of an UNLOAD,
+   * those are the result, and nothing is left to run.
+   */
   #runAfter(results: ExchangeResults, prepared: PreparedQuery, running: Running): PageSource {
     running.analysis?.addResults(results);
     const files = [...results.values()].flat().flatMap((result) => result.files ?? []);
@@ -222,7 +247,10 @@ export class StatementPages {
       : inWorker();
   }
 
-  /** Resolves with the pages of another plan. The first one has released its snapshot. */
+  /**
+   * Prepares and runs the statement again after an operator has given up. The first plan has
+   * already released its snapshot.
+   */
   async #again({ planned, physical }: PreparedQuery, running: Running, signal: AbortSignal) {
     const isAlone = exchangesOf(physical).some(({ fragments }) => fragments[0]?.kind === 'subplan');
     assert(isAlone || !running.hasGivenUp, 'a plan for one worker does not give up');
@@ -243,7 +271,10 @@ export class StatementPages {
     return next;
   }
 
-  /** Each page is admitted separately. The queueing time of the first page is limited. */
+  /**
+   * Runs a plan in a query worker. Each page waits for a permit of its own, so a slow client holds
+   * none between its requests. Only the wait for the first page has a time limit.
+   */
   #inWorkerPool({ physical, release, pinObject }: Runnable, queueing: Queueing): Attempt {
     const { accountId, queueMsMax } = queueing;
     const { workerPool, metrics, timers } = this.#options;
@@ -287,6 +318,7 @@ export class StatementPages {
   }
 }
 
+/** Wraps the plan's SQL so that DuckDB writes the rows to a file, and returns their count. */
 function intoFile({ physical: { root }, planned }: PreparedQuery, path: string): PhysicalPlan {
   assert(root.kind === 'sql', 'a query whose rows are spooled ends in SQL');
   const names = planned.query.columns.map(({ name }) => name);
@@ -296,13 +328,20 @@ function intoFile({ physical: { root }, planned }: PreparedQuery, path: string):
   };
 }
 
-/** A statement that changes a table relies on the columns of the query that it began with. */
+/**
+ * Whether a statement that was planned again still has the same result columns. That matters only
+ * if it changes a table, because the code that consumes its rows was set up for the first plan.
+ */
 function hasSameColumns(before: PlannedQuery, after: PlannedQuery): boolean {
   if ((before.insertion ?? before.change) === undefined) return true;
   const namesIn = ({ query }: PlannedQuery) => query.columns.map(({ name }) => name).join();
   return namesIn(before) === namesIn(after);
 }
 
+/**
+ * Whether a scan fetches objects one by one and passes their rows to DuckDB, instead of DuckDB
+ * reading the files itself.
+ */
 function isStreamed({ root }: PhysicalPlan): boolean {
   return root.kind === 'sql' && root.inputs.some((input) => 'streamedRows' in input);
 }

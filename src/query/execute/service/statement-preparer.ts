@@ -1,4 +1,10 @@
-/** Prepares the statements of a query engine. */
+/**
+ * Connects the preparation of statements (prepare/prepare-statement.ts) to a running server.
+ * Preparing means planning a statement, taking a snapshot of the rows that it reads, and choosing
+ * the physical plan. This file owns the plan cache, combines the server's stores and caches with
+ * each request, and handles clients that disconnect meanwhile. query-engine.ts calls it, and
+ * statement-pages.ts does for retries.
+ */
 
 import type { Caller } from '../../../base/caller.ts';
 import type { Steps } from '../../../base/concurrency/steps.ts';
@@ -53,7 +59,10 @@ export interface PreparerOptions {
   readonly logger: Logger;
   readonly metrics: QueryMetrics;
   readonly memoryBudget?: MemoryConsumers;
-  /** Reads fragments locally. Without it, SQL reads objects that a time range covers partly. */
+  /**
+   * Runs fragments, the shares of a plan that are distributed to threads, in this process. Without
+   * it, SQL reads the objects that a time range covers only partly.
+   */
   readonly readFragments?: RemoteReaders['readHere'];
   /**
    * Maximum size of the groups that a query worker produces for a fragment. If absent, one worker
@@ -76,7 +85,7 @@ export interface StatementRequest {
   readonly sql: string;
   /** Present for Prometheus's protocols. The text of the statement then only describes it. */
   readonly promql?: MetricsRequest;
-  /** The same for a read that the server itself needs. */
+  /** Present for a read that the server itself needs. The text then only describes it, too. */
   readonly read?: StoredRead;
   readonly caller: Caller;
   /** Whether the last page has QueryInsights. Only the value of the first call counts. */
@@ -98,7 +107,7 @@ export interface StatementRequest {
 /** How a statement is prepared for another attempt. */
 export interface Reopening {
   readonly signal: AbortSignal;
-  /** Whether an operator has given up. */
+  /** Whether an operator of the previous plan has given up, because it exceeded a limit. */
   readonly hasGivenUp: boolean;
   /** Whether no other process may take part. */
   readonly isAlone: boolean;
@@ -107,7 +116,10 @@ export interface Reopening {
 export class StatementPreparer {
   readonly planCache = new PlanCache();
   readonly #options: PreparerOptions;
-  /** It has all properties, because a spread that adds some is much slower. */
+  /**
+   * The dependencies that all statements share. It already has every property that #depsFor() sets,
+   * because an object spread that adds properties is much slower.
+   */
   readonly #deps: Omit<StatementDeps, 'catalog' | 'caller'> & { readonly caller: undefined };
   readonly #long = new LongStatements();
 
@@ -156,7 +168,9 @@ export class StatementPreparer {
     return isLong(sql) ? await this.#long.run(steps, accountId) : runSteps(steps);
   }
 
-  /** Takes another snapshot, and chooses another physical plan. */
+  /**
+   * Prepares a query again for a retry: takes another snapshot, and chooses another physical plan.
+   */
   async reopen(
     planned: PlannedQuery,
     request: StatementRequest,
@@ -202,6 +216,9 @@ export class StatementPreparer {
   }
 }
 
+/**
+ * Waits for the preparation, and throws the error of a cancelled query if the signal has aborted.
+ */
 async function unlessAborted(
   preparing: Promise<PreparedStatement>,
   signal: AbortSignal,

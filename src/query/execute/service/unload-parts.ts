@@ -1,6 +1,9 @@
 /**
- * Lets workers write the files of an UNLOAD. A subplan may run twice, so its files do not go to the
- * user's bucket at once. The member copies those of the attempts that have counted.
+ * Lets several worker processes write the files of an UNLOAD. Each runs a *subplan*, the query for
+ * a share of the rows. A subplan may run twice if it is retried, so its files do not go straight to
+ * the user's bucket. The worker hands them over in the cluster's own object store (writePart). The
+ * member, the process that has received the statement, then copies the files of one successful
+ * attempt of each subplan (PartPages).
  *
  *     worker   subplan ─► files ─► the cell's object store
  *     member                              └─► local file ─► unload-pages.ts ─► the bucket
@@ -26,7 +29,11 @@ const WHOLE = { rowsMax: Number.POSITIVE_INFINITY, bytesMax: Number.POSITIVE_INF
 /** The member fetches no further file for a page that has this size. */
 const PAGE_BYTES = 256 * 1024 * 1024;
 
-/** Runs a subplan that has files. It settles only after its sources are no longer being read. */
+/**
+ * Runs a subplan of an UNLOAD, and uploads its files to the object store. Resolves with their list,
+ * or with undefined if the subplan gives up. It settles only after its sources are no longer being
+ * read.
+ */
 export async function writePart(
   subplan: Subplan,
   start: (plan: PhysicalPlan, release: () => void) => Attempt,
@@ -58,21 +65,26 @@ export async function writePart(
     signal.removeEventListener('abort', cancel);
     cancel();
     await ended;
+    // After a success, splice() has emptied the list, so this deletes only the files of a failure.
     await handed.delete(files.map(({ key }) => key));
   }
 }
 
+/** Returns where the subplans of these exchanges put their files, if they write any. */
 export function handoverOf(exchanges: readonly Exchange[]): Handover | undefined {
   const first = exchanges[0]?.fragments[0];
   return first?.kind === 'subplan' ? first.files?.handover : undefined;
 }
 
-/** Returns the files of subplans in pages, as result-files.ts returns those of one thread. */
+/**
+ * Downloads the files of subplans, a few for each page. The pages have the same form as those of an
+ * UNLOAD that runs in one thread (results/files/result-files.ts).
+ */
 export class PartPages implements PageSource {
   readonly #files: readonly HandedFile[];
   readonly #magnetic: MagneticStore;
   readonly #release: () => void;
-  /** The local files of the last two pages. */
+  /** The local files of the last two pages. Those of earlier pages have been deleted. */
   readonly #pages: (readonly ResultFile[])[] = [];
   #next = 0;
   #fetching: Promise<unknown> = Promise.resolve();
@@ -97,7 +109,7 @@ export class PartPages implements PageSource {
   }
 
   cancel(): void {
-    // The next start removes local files that remain.
+    // A failure is ignored, because the server removes leftover files when it next starts.
     this.#close().catch(() => {});
   }
 

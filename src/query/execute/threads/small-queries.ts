@@ -1,14 +1,19 @@
 /**
- * Runs small queries in a request thread. This fast path handles a statement whose plan the main
- * thread has cached, which needs no SQL, reads few rows, all in memory, and returns one page.
+ * Runs small queries in a *request thread*, one of the threads that serve client connections, to
+ * take load off the main thread. api/timestream/threads/thread-operations.ts calls it. It handles a
+ * statement whose plan the main thread has cached, which needs no DuckDB, reads few rows, all in
+ * memory, and returns one page.
  *
- *     request thread   plan ──┐                  ┌─► kernel, page ──┐
- *     main thread             └─► check, snapshot ┘                  └─► release
+ *     request thread   plan ──┐                   ┌─► scan, encode page ──┐
+ *     main thread             └─► check, snapshot ┘                       └─► release
  *
- * The thread plans with a copy of the table's entry. The main thread lends a snapshot only if that
- * copy is current and the caller is authorized (snapshot-lender.ts), so a result is never older
- * than one from the main thread. In every other case, errors included, the main thread runs the
- * statement from the start.
+ * The request thread plans with a copy of the table's catalog entry. It then borrows a snapshot,
+ * which describes rows in shared memory. The main thread lends one only if the copy is current and
+ * the caller is authorized (snapshot-lender.ts), so a result is never older than one from the main
+ * thread. In every other case, errors included, the main thread runs the statement from the start.
+ *
+ * Statements are tracked by *fingerprint*, their text without its constants. After a failed
+ * attempt, further ones with the same fingerprint are made less and less often.
  */
 
 import { LRUCache } from 'lru-cache';
@@ -58,7 +63,7 @@ export interface SmallQueryRequest {
   readonly account: string;
 }
 
-/** The main thread, on behalf of one request. It declines with undefined. */
+/** The calls to the main thread for one request. A result of undefined means that it declines. */
 export interface Lender {
   tableOf(): Promise<TableCopy | undefined>;
   lend(loan: SnapshotLoan): Promise<LentSnapshot | undefined>;
@@ -75,10 +80,13 @@ interface StatementHistory {
   backoff: number;
 }
 
-/** The main thread checks the permissions that planning records. */
+/**
+ * A caller who may do anything. Planning records the permissions that a statement needs, and the
+ * main thread checks them when it lends the snapshot.
+ */
 const UNCHECKED: Reader = { require: () => {} };
 
-/** A lent snapshot has only rows in memory. */
+/** A stub for the store of Parquet objects. A lent snapshot has only rows in memory. */
 const NO_OBJECTS: Resources['magnetic'] = {
   readable: () => assertDefined<never>(undefined, 'a store of objects'),
   fits: () => true,
@@ -130,7 +138,7 @@ export class SmallQueries {
     return result;
   }
 
-  /** Returns the table's version. */
+  /** Stores a catalog with only this table, for planning, and returns the table's version. */
   #keep(copy: TableCopy | undefined): number | undefined {
     if (copy === undefined || this.#catalogs.has(copy.version)) return copy?.version;
     const schema = TableSchema.fromJson(copy.schema);
@@ -202,6 +210,7 @@ export class SmallQueries {
     }
   }
 
+  /** Chooses the physical plan for the borrowed rows. */
   #choose(planned: PlannedQuery, scanned: ScannedTable, tiles: readonly SnapshotDescriptor[]) {
     const inMemory = tiles.map(lentTile);
     const sources = { space: undefined, inMemory, objects: [], overlaps: [] };
@@ -260,7 +269,10 @@ function onlyScanOf(planned: PlannedQuery): ScannedTable | undefined {
   return isDirect ? new ScannedTable(scan, lookup, now) : undefined;
 }
 
-/** The main thread releases the rows, and only it can look strings up. */
+/**
+ * Wraps borrowed rows as a snapshot for the physical planner. The methods are stubs, because the
+ * main thread releases the rows, and only it can look up strings in their dictionaries.
+ */
 function lentTile(descriptor: SnapshotDescriptor): TileSnapshot {
   const { statistics } = descriptor;
   return { descriptor, statistics, columns: () => [], codeOf: () => undefined, release() {} };

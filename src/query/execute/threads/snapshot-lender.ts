@@ -1,7 +1,11 @@
 /**
- * The main thread's part of the small queries that request threads run (small-queries.ts): it
- * checks permissions and client tokens, and takes the snapshots. It also keeps the results that a
- * client may ask for again, because the repeated call can arrive in any thread.
+ * The main thread's side of the small queries that run in request threads, which serve client
+ * connections (small-queries.ts). Only the main thread can take a snapshot, which keeps rows in
+ * shared memory readable. It checks permissions and client tokens, *lends* a snapshot to the
+ * request thread, and releases it when that thread has finished.
+ *
+ * It also keeps the results of calls with a client token, because a client's retry can arrive in
+ * any thread.
  */
 
 import { LRUCache } from 'lru-cache';
@@ -52,7 +56,10 @@ const RESULT_BYTES = 512;
 
 export class SnapshotLender {
   readonly #options: LenderOptions;
-  /** Entries are immutable, so each state of a table is another object. */
+  /**
+   * The version of each table entry that was copied to a thread. Entries are immutable, so a change
+   * of the table makes a new entry, which does not have the old version.
+   */
   readonly #versions = new WeakMap<TableEntry, number>();
   #lastVersion = 0;
   readonly #loans = new Map<string, Loan>();
@@ -69,12 +76,18 @@ export class SnapshotLender {
     options.memoryBudget?.add({ name: 'open_results', bytes, isInHeap: true });
   }
 
-  /** A thread needs the slabs that its snapshots refer to. */
+  /**
+   * Returns a feed of the slabs, the blocks of shared memory that a thread needs in order to read
+   * its snapshots.
+   */
   createSlabFeed(): SlabFeed {
     return this.#options.memory.createSlabFeed();
   }
 
-  /** Returns undefined if the statement's plan is not cached. */
+  /**
+   * Returns a copy of the catalog entry of the statement's table, with which a request thread can
+   * plan it. Returns undefined if the statement's plan is not cached.
+   */
   tableOf(sql: string, caller: Caller): TableCopy | undefined {
     const ref = this.#options.cachedTableOf(sql);
     const table = ref && this.#entryOf(ref, caller);
@@ -86,8 +99,9 @@ export class SnapshotLender {
   }
 
   /**
-   * Resolves with undefined if the table has changed, if the client token has been used before, or
-   * if the rows are many, overlap, or are not all in this process's memory. Throws ServiceError.
+   * Takes a snapshot, which stays valid until release(). Resolves with undefined if the table has
+   * changed, if the client token has been used before, or if the rows are many, need deduplication,
+   * or are not all in this process's memory. Throws ServiceError.
    */
   async lend(loan: SnapshotLoan, caller: Caller): Promise<LentSnapshot | undefined> {
     const { shared, catalog, clientTokens, newQueryId } = this.#options;
@@ -152,7 +166,10 @@ export class SnapshotLender {
     return loan && new Promise((wake) => loan.waiting.push(wake));
   }
 
-  /** Checks the permissions again, because the caller may have lost one since. */
+  /**
+   * Returns the kept result for a repeated call. It checks the permissions again, because the
+   * caller may have lost one since.
+   */
   resultOf(queryId: string, caller: Caller): QueryResult | undefined {
     const kept = this.#results.get(queryId);
     if (kept === undefined) return undefined;

@@ -1,4 +1,8 @@
-/** The plain data that passes between small-queries.ts and snapshot-lender.ts. */
+/**
+ * The messages by which a request thread, which serves client connections, borrows a snapshot from
+ * the main thread in order to run a small query itself. They are plain data, and pass between
+ * small-queries.ts and snapshot-lender.ts.
+ */
 import type { FastPath } from '../../../base/fast-paths.ts';
 import type { RowBounds } from '../../../base/types.ts';
 import type { SchemaJson, TableEntry } from '../../../catalog/api.ts';

@@ -1,6 +1,11 @@
 /**
- * A relation that ordered operators compute. To the relations above, it is the scan of a table in
- * which all columns but the time are measures, followed by the columns that SQL computes of these.
+ * Represents the rows that a tree of *ordered operators* produces, while read-ordered.ts builds
+ * that tree from the scan up. These operators compute windows and ASOF joins without DuckDB, on
+ * partitions of whole series whose rows are in order of time (operators/by-series.ts).
+ *
+ * The planner's rules for filters and aggregates expect the scan of a table. So that they can be
+ * reused, the operators' output is presented as the scan of a virtual table. Its time is that of
+ * the leftmost real scan, and every other column is a measure whose name is the column's id.
  */
 import { FastPaths } from '../../../base/fast-paths.ts';
 import { ARRIVAL_COLUMN_NAME } from '../../../base/rows/hidden-columns.ts';
@@ -30,6 +35,7 @@ import type { PlanContext } from '../plan-context.ts';
 import { sourcesOf } from '../predicate.ts';
 import { keyTextOf } from '../typed-keys.ts';
 
+/** A scan at a leaf of the tree, with its conditions and the filters that implement them. */
 export interface FilteredScan {
   readonly scan: Scan;
   readonly conditions: readonly Expression[];
@@ -38,9 +44,12 @@ export interface FilteredScan {
 
 interface Parts {
   readonly tree: Ordered<FilteredScan>;
-  /** The columns that the operators have. */
+  /** The columns that the operators return. */
   readonly columns: readonly Column[];
-  /** Further columns, in stages. An operator that needs one evaluates its definition. */
+  /**
+   * Computed columns that the operators do not return, with one list for each `extend` relation. An
+   * operator that needs one evaluates its definition, and SQL computes the ones that remain.
+   */
   readonly deferred: readonly (readonly ComputedColumn[])[];
 }
 
@@ -52,21 +61,27 @@ const STORED: ReadonlySet<string> = new Set([
   'boolean',
 ]);
 
+/** Whether the column has a type that tables can store. The operators support only those. */
 export function isStored({ type }: Column): boolean {
   return STORED.has(type.kind);
 }
 
-/** Returns how operators address a column of the table that stands for them. */
+/** Translates a column of the virtual table into the reference that operators use for it. */
 export function addressOf({ kind, name, type }: ColumnRef): KernelColumn {
   return kind === 'time' ? { kind } : orderedColumn(Number(name), type.kind as StoredType);
 }
 
+/** An immutable tree of ordered operators. Adding an operator returns a new instance. */
 export class OrderedRows {
   readonly parts: Parts;
-  /** It has no pruning, so that no condition counts as enforced by a scan. */
+  /**
+   * A context in which pruning is disabled. Otherwise the planner would assume that the scan
+   * enforces conditions on the time and dimensions, and would build no filters for them.
+   */
   readonly context: PlanContext;
+  /** The columns by which the rows are partitioned. */
   readonly keys: readonly ColumnId[];
-  /** The scan that stands for the operators. It has the id of the leftmost one. */
+  /** The scan of the virtual table. It has the id of the leftmost real scan. */
   readonly scan: Scan;
   readonly #input: KernelInput;
 
@@ -84,7 +99,10 @@ export class OrderedRows {
     this.#input = KernelInput.of(this.relation)!;
   }
 
-  /** Returns undefined unless the keys belong to the scan's series. */
+  /**
+   * Starts a tree with a scan that is partitioned by `keys`. Returns undefined unless each key is a
+   * dimension or the measure name.
+   */
   static of(scan: Scan, keys: readonly ColumnId[], context: PlanContext): OrderedRows | undefined {
     const sources = sourcesOf(scan);
     const columns = scan.columns.map(({ column }) => column);
@@ -97,11 +115,12 @@ export class OrderedRows {
     return new OrderedRows({ tree, columns, deferred: [] }, { ...context, fastPaths });
   }
 
+  /** The scan of the virtual table, with the deferred columns computed above it. */
   get relation(): Relation {
     return this.#over(this.scan);
   }
 
-  /** Returns the rows of an operator above these, which may add columns. */
+  /** Returns these rows with `tree` as the new root, if it is given, and with further columns. */
   below({ tree = this.parts.tree, columns = [], deferred = [] }: Partial<Parts>): OrderedRows {
     const own = this.parts;
     return new OrderedRows(
@@ -110,7 +129,10 @@ export class OrderedRows {
     );
   }
 
-  /** Returns undefined if only SQL can evaluate a condition. */
+  /**
+   * Adds conditions: to the scan if no operator is above it yet, and otherwise as a `select`
+   * operator. Returns undefined if only SQL can evaluate one of them.
+   */
   filtered(added: readonly Expression[]): OrderedRows | undefined {
     const { tree } = this.parts;
     if (tree.kind === 'partition') {
@@ -126,8 +148,11 @@ export class OrderedRows {
   }
 
   /**
-   * Returns undefined if only SQL can evaluate the expression. An `infallible` operand is evaluated
-   * for more rows than SQL would, so it must not be able to fail. For `summand`, see ValueReader.
+   * Converts an expression for use by an operator. Returns undefined if only SQL can evaluate it.
+   *
+   *     exact        it has exactly the value that SQL would compute
+   *     infallible   it also cannot fail, because it is evaluated for more rows than in SQL
+   *     summand      it is only added up, so its last bit may differ from SQL's
    */
   operand(expression: Expression, as: 'exact' | 'infallible' | 'summand'): Operand | undefined {
     const reader = new RowReader(this.#input, this.context, as !== 'infallible');
@@ -137,7 +162,10 @@ export class OrderedRows {
     return operand && mapOperand(operand, addressOf);
   }
 
-  /** Returns the column of the operators that has equal values wherever the expression has. */
+  /**
+   * Returns the column that partitions the rows as the expression does: the column that it names,
+   * or for a typed key the dimension with its text (typed-keys.ts).
+   */
   keyOf(expression: Expression): ColumnId | undefined {
     const key = keyTextOf(this.#input.resolve(expression));
     return key.kind === 'column' ? key.column : undefined;
@@ -153,6 +181,10 @@ export class OrderedRows {
     return this.#input.sourceOf(expression)?.kind === 'time';
   }
 
+  /**
+   * Whether the expression is the arrival time, which orders rows with equal times in an
+   * append-only table.
+   */
   isArrival(expression: Expression): boolean {
     const { arrival } = partitionsIn(this.parts.tree)[0]!;
     return arrival !== undefined && this.keyOf(expression) === arrival;

@@ -1,5 +1,11 @@
 /**
- * Replaces the relations that ordered operators can compute with scans of their results.
+ * Lets *ordered operators* compute window functions and ASOF joins instead of DuckDB. These
+ * operators process partitions of whole series in order of time, so they need not sort or hash the
+ * rows (operators/by-series.ts). physical/choose/choose-sql.ts calls this file.
+ *
+ * Each subtree that they can compute (read-ordered.ts) is replaced with a scan of their output. An
+ * aggregation directly above it is included if a kernel, a loop that aggregates rows without
+ * DuckDB, can compute it:
  *
  *     sort                                        sort
  *       aggregate max(peak - bid)        ──►        scan 1     (groups of the window's rows)
@@ -25,15 +31,22 @@ import { columnName } from '../scan-plan.ts';
 import { addressOf, type FilteredScan, type OrderedRows } from './ordered-rows.ts';
 import { OrderedReader } from './read-ordered.ts';
 
+/** A tree of ordered operators, and whether it returns rows or aggregated groups. */
 export interface PlannedBySeries {
   readonly tree: Ordered<FilteredScan>;
   readonly output: SeriesRows | Omit<SeriesGroups, 'statesBytesMax'>;
 }
 
-/** Returns whether the operators are going to run. If not, smaller parts of them are offered. */
+/**
+ * Lets the physical planner decide whether a tree of operators will run. If it returns false,
+ * smaller subtrees are offered next.
+ */
 type Accept = (planned: PlannedBySeries) => boolean;
 
-/** The result has `direct` if it needs no SQL any more. */
+/**
+ * Returns the plan with the accepted subtrees replaced. It has `direct` if what remains needs no
+ * SQL.
+ */
 export function planBySeries(plan: QueryPlan, context: PlanContext, accept: Accept): QueryPlan {
   if (!isOrdered(plan.relation)) return plan;
   const reader = new OrderedReader(context);
@@ -45,6 +58,7 @@ export function planBySeries(plan: QueryPlan, context: PlanContext, accept: Acce
   return direct ? { ...rest, direct } : rest;
 }
 
+/** Whether the tree has a window or an ASOF join. */
 function isOrdered(root: Relation): boolean {
   let isFound = false;
   walk(root, {
@@ -76,6 +90,10 @@ class Replacer {
     return (rows && this.#replacement(rows, grouping)) ?? mapInputs(relation, this.replace, kept);
   };
 
+  /**
+   * Offers the operators, with the grouping above them if there is one. Returns the relation that
+   * stands for their output, or undefined if they will not run.
+   */
   #replacement(rows: OrderedRows, grouping: RelationOf<'aggregate'> | undefined) {
     const { accept, newColumn, kernels } = this.#options;
     const { scan, context, relation: input } = rows;
@@ -102,7 +120,10 @@ class Replacer {
   }
 }
 
-/** Sub-queries stay with SQL, because a statement may have several copies of one. */
+/**
+ * Leaves expressions unchanged, so that their sub-queries stay with SQL. A statement may have
+ * several copies of one sub-query.
+ */
 function kept<T>(expression: T): T {
   return expression;
 }

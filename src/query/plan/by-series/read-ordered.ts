@@ -1,6 +1,11 @@
 /**
- * Recognises windows and ASOF joins whose partitions consist of series, and whose order is the
- * time. The topmost one determines the keys, and all below it must have the same.
+ * Converts a subtree of the logical plan into *ordered operators*, which compute windows and ASOF
+ * joins without DuckDB (operators/by-series.ts). plan-by-series.ts calls it.
+ *
+ * That is possible if the windows and joins are ordered by time, and are partitioned by dimensions
+ * or the measure name, so that each partition consists of whole series. The topmost window or join
+ * determines the partition keys, and all below it must have the same. Filters, projections and
+ * computed columns may lie between them.
  */
 import { noOtherFields } from '../../../base/fast-paths.ts';
 import { anyWithin, subqueryOf } from '../../analyse/tree.ts';
@@ -12,7 +17,7 @@ import { keyTextOf } from '../typed-keys.ts';
 import { isStored, OrderedRows } from './ordered-rows.ts';
 import { windowFunctionOf } from './window-calls.ts';
 
-/** They are undefined above the topmost operator. */
+/** The partition keys that an operator above requires, or undefined if there is none above. */
 type Keys = readonly Expression[] | undefined;
 
 export class OrderedReader {
@@ -27,7 +32,8 @@ export class OrderedReader {
     switch (relation.kind) {
       case 'scan': {
         const ids = keys?.flatMap((key) => (key.kind === 'column' ? key.column : []));
-        // The scan of a kernel has no columns.
+        // A scan without columns stands for a result that is already aggregated
+        // (choose-kernels.ts).
         const isPlain = ids?.length === keys?.length && relation.columns.length > 0;
         return ids && isPlain ? OrderedRows.of(relation, ids, this.#context) : undefined;
       }
@@ -46,6 +52,7 @@ export class OrderedReader {
     }
   }
 
+  /** Translates the keys into columns of the input, and defers the computed columns. */
   #extend({ kind: _kind, input, additions, ...rest }: RelationOf<'extend'>, keys: Keys) {
     noOtherFields(rest);
     const isFixed = (each: Expression): boolean =>
@@ -78,6 +85,10 @@ export class OrderedReader {
     return rows.below({ tree, columns: calls.map(({ column }) => column) });
   }
 
+  /**
+   * Converts an ASOF join. Its condition has the equalities of the keys, followed by one inequality
+   * of the times.
+   */
   #join(join: RelationOf<'join'>, keys: Keys) {
     const { kind: _kind, lateral: _lateral, type, condition, asof, ...sides } = join;
     const { left: leftSide, right: rightSide, ...rest } = sides;
@@ -98,10 +109,12 @@ export class OrderedReader {
       matched.map(({ operands }) => operands[1]!),
     );
     if (!right?.isTime(times[1]!)) return undefined;
-    // The operator finds the nearest of the rows with one time, because it has them in this order.
+    // The tie-breaking window can be dropped only if it orders by arrival. The join operator has
+    // the rows in that order, so it picks the same one.
     if (ties && !right.isArrival(ties.arrival)) return undefined;
     const keepsUnmatched = type === 'left';
-    // Another expression might not be NULL for a row without a match.
+    // In a LEFT join, all right columns must be NULL in a row without a match. Deferred columns are
+    // computed after the join, so each must be NULL if its inputs are.
     const definitions = right.parts.deferred.flat().map(({ expression }) => expression);
     if (keepsUnmatched && !definitions.every(isStrict)) return undefined;
     if (operator !== '<' && operator !== '<=' && operator !== '>' && operator !== '>=')

@@ -1,4 +1,12 @@
-/** Converts window calls in order of time. They are matched by signature, like those of kernels. */
+/**
+ * Converts a SQL window call into a function of the `window` operator, which runs without DuckDB on
+ * partitions whose rows are in ascending order of time (operators/by-series.ts). read-ordered.ts
+ * calls it.
+ *
+ * A call with `ORDER BY time DESC` is mirrored: lag() becomes lead(), the first value becomes the
+ * last, and the ends of the frame are swapped. Calls are matched by signature, so a new overload is
+ * left to SQL until it is listed here.
+ */
 import { noOtherFields } from '../../../base/fast-paths.ts';
 import {
   columnTypeOf,
@@ -44,18 +52,22 @@ const FUNCTIONS = new Map<string, Kind>([
   ['max<T orderable>(T) -> T', 'max'],
 ]);
 
-/** SQL reports an overflow for some distances beyond this one, which is 36 years. */
+/**
+ * The largest offset, which is 36 years in nanoseconds. SQL reports an overflow for some larger
+ * ones, so they are left to it.
+ */
 const DISTANCE_MAX = 2n ** 60n;
 const ONE = literal(1n, BIGINT);
 
-/** Returns undefined if only SQL can compute the call. The caller checks its partitions. */
+/** Returns undefined if only SQL can compute the call. The caller checks its PARTITION BY. */
 export function windowFunctionOf(call: WindowCall, rows: OrderedRows): WindowFunction | undefined {
   const { overload, arguments: args, distinct, filter, ignoreNulls: skipsNulls, ...over } = call;
   const { column: _column, partitionBy: _keys, orderBy, frame: _frame, ...rest } = over;
   noOtherFields(rest);
   const kind = FUNCTIONS.get((overload.unsorted ?? overload).id);
   if (kind === undefined || distinct || !isByTime(call, kind, rows)) return undefined;
-  // Such a call sorts its frame by the time and by its last argument, as a partition already is.
+  // A variant with `unsorted` sorts its frame by the time and then by its last argument. The rows
+  // already have that order only if this argument is their arrival time.
   if (overload.unsorted && !rows.isArrival(args.at(-1)!)) return undefined;
   const isFromEnd = orderBy[0]?.descending === true;
   if (kind === 'row_number' || kind === 'rank' || kind === 'dense_rank') return { kind, isFromEnd };
@@ -79,7 +91,10 @@ export function windowFunctionOf(call: WindowCall, rows: OrderedRows): WindowFun
   return frame && (isNumber || kind === 'count') ? { kind, column, frame } : undefined;
 }
 
-/** Aggregates skip NULLs, so the rows that a condition excludes get NULL as their argument. */
+/**
+ * Converts the argument. Aggregates skip NULLs, so FILTER and count_if() are implemented by making
+ * it NULL in the excluded rows. A call without an argument gets the time, which is never NULL.
+ */
 function argumentOf(
   kind: Kind,
   value: Expression | undefined,
@@ -97,7 +112,10 @@ function where(when: Expression, result: Expression): Expression {
   return { kind: 'case', type, branches: [{ when, result }], otherwise: literal(null, type) };
 }
 
-/** Whether the order is that of the partitions or its reverse, or does not matter. */
+/**
+ * Whether the call's ORDER BY is the order in which partitions have their rows, by time and then by
+ * arrival, or the reverse of that. An aggregate over whole partitions needs no order.
+ */
 function isByTime(
   { orderBy, frame, overload }: WindowCall,
   kind: Kind,
@@ -108,7 +126,8 @@ function isByTime(
     return overload.kind === 'aggregate' && frame === undefined && rows.keys.length > 0;
   if (!rows.isTime(time.expression) || others.length > 0) return false;
   if (arrival === undefined) return true;
-  // Peers are found by their times alone.
+  // The operator treats rows with equal times as peers. If the arrival is a sort key too, SQL does
+  // not, so the calls that depend on peers are left to SQL.
   const hasPeers =
     /rank/.test(kind) || !(frame?.unit === 'rows' || /row_number|lag|lead/.test(kind));
   const isSameWay =
@@ -116,10 +135,15 @@ function isByTime(
   return !hasPeers && isSameWay && rows.isArrival(arrival.expression);
 }
 
+/**
+ * Returns the frame as distances from the current row in ascending order of time, negative for
+ * earlier rows. Returns undefined for GROUPS frames and for offsets that are not supported.
+ */
 function frameOf({ frame, orderBy }: WindowCall, rows: OrderedRows): WindowFrame | undefined {
   const [time] = orderBy;
   if (time === undefined) return { unit: 'rows', start: undefined, end: undefined };
   const unit = frame?.unit ?? 'range';
+  // Returns undefined for an unbounded end, and null for an offset that is not supported.
   const edgeOf = (bound: FrameBound): bigint | undefined | null => {
     if (!('offset' in bound)) return bound.kind === 'current-row' ? 0n : undefined;
     const distance = distanceOf(bound.offset, rows);
@@ -131,7 +155,7 @@ function frameOf({ frame, orderBy }: WindowCall, rows: OrderedRows): WindowFrame
   return unit === 'groups' || start === null || end === null ? undefined : { unit, start, end };
 }
 
-/** Returns undefined unless it is a valid constant. */
+/** Returns the offset in rows or nanoseconds, if it is a constant from 0 to DISTANCE_MAX. */
 function distanceOf(offset: Expression, { context }: OrderedRows): bigint | undefined {
   const distance = foldToNanos(offset, context);
   return distance !== undefined && distance >= 0n && distance <= DISTANCE_MAX

@@ -1,13 +1,14 @@
 /**
- * Lets a grouping by a typed key, such as `device_id bigint`, use the fast paths of dimensions. A
- * table stores such a key as the text of a dimension, and its scan casts that text. Equal values
- * have the same text, so the rows can be grouped by the text, and each group is cast only once:
+ * A step of normalize.ts that lets a grouping by a *typed key*, such as `device_id bigint`, use the
+ * optimisations for dimensions. A table stores such a key as text in a dimension, and the plan
+ * casts that text above the scan. Equal values have the same text, so the rows can be grouped by
+ * the text, and each group is cast only once:
  *
  *     aggregate [id]  max(x)                    extend id := CAST(text AS bigint)
  *       extend id := CAST(text AS bigint)  ──►    aggregate [text]  max(x)
  *         scan [text, x]                            scan [text, x]
  *
- * A count of such a key, or of its distinct values, counts the texts likewise.
+ * count() and approx_distinct() of such a key are likewise rewritten to count its texts.
  */
 import { inputsOf, mapInputs } from '../../analyse/tree.ts';
 import type {
@@ -28,6 +29,7 @@ type Texts = ReadonlyMap<ColumnId, { readonly text: Column; readonly cast: Expre
 
 const NO_TEXTS: Texts = new Map();
 
+/** Rewrites all such groupings, from the scans up. Returns the same relation if there is none. */
 export function withGroupedTexts(root: Relation, newColumn: NewColumn): Relation {
   const known = new Map<Relation, Texts>();
   const textsOf = (relation: Relation): Texts => known.get(relation) ?? NO_TEXTS;
@@ -45,7 +47,10 @@ export function withGroupedTexts(root: Relation, newColumn: NewColumn): Relation
   return hasChanged ? rewritten : root;
 }
 
-/** Returns the relation, made to pass on the texts of its keys, and these texts. */
+/**
+ * Returns the relation and the texts of the typed keys among its columns. A projection is extended
+ * to pass those texts on, so that a grouping above can use them.
+ */
 function withTexts(relation: Relation, textsOf: (input: Relation) => Texts): [Relation, Texts] {
   switch (relation.kind) {
     case 'extend': {
@@ -79,7 +84,10 @@ function withTexts(relation: Relation, textsOf: (input: Relation) => Texts): [Re
   }
 }
 
-/** Returns undefined if the grouping has no typed key, and counts none. */
+/**
+ * Rewrites one grouping. Returns undefined if it neither groups by a typed key nor counts one, or
+ * if it uses grouping sets.
+ */
 function byTexts(
   grouping: RelationOf<'aggregate'>,
   texts: Texts,
@@ -93,7 +101,8 @@ function byTexts(
     return undefined;
   const grouped = distinct(keys.map((key) => texts.get(key.id)?.text ?? key));
   const byText = { ...grouping, keys: grouped, sets: [grouped.map(({ id }) => id)], aggregates };
-  // The keys keep their ids above the grouping, so the rows below it need others.
+  // The casts above the grouping take over the ids of the keys. Ids must be unique, so the original
+  // casts below it get new ones.
   const ids = new Map(typed.map(({ id, type }) => [id, newColumn(type).id]));
   const casts = typed.map((column) => ({ column, expression: texts.get(column.id)!.cast }));
   return extended(withRenamedColumns(byText, ids), casts);

@@ -1,15 +1,20 @@
 /**
- * Puts each common table expression (CTE) that has a single use in the place of that use. The plan
- * is then the one that the query would have with a sub-query in FROM.
+ * A step of normalize.ts that inlines each common table expression (CTE) that is used only once.
+ * The plan is then the one that the query would have with a sub-query in FROM, so rules that match
+ * a chain of relations over a scan apply to it as well.
  */
 import { inputsOf, isVolatileCall, mapInputs, subqueryOf, walk } from '../../analyse/tree.ts';
 import type { ColumnId, CteId, Relation, RelationOf } from '../../analyse/typed.ts';
 import { columnOf, extended } from '../new-expressions.ts';
 import { withRenamedColumns } from './renamed-columns.ts';
 
-/** A long chain of CTEs must not become a tree that is too deep for the engine to parse. */
+/**
+ * The greatest height of a CTE's tree that is inlined. A long chain of CTEs must not become SQL
+ * that is nested too deeply for DuckDB to parse.
+ */
 const INLINED_HEIGHT_MAX = 48;
 
+/** Returns the same relation if no CTE is inlined. */
 export function withInlinedCtes(root: Relation): Relation {
   const uses = usesIn(root);
   if (![...uses.values()].includes(1)) return root;
@@ -63,8 +68,9 @@ function subqueriesIn(root: Relation): readonly Relation[] {
 }
 
 /**
- * In a sub-query, a random value might be drawn again for each outer row, and further sub-queries
- * might exceed the limit on their nesting.
+ * Whether a CTE may be inlined. One that moves into a sub-query must have no random values, which
+ * might be drawn again for each outer row, and no sub-queries, which might exceed the limit on
+ * nesting.
  */
 function canMove(body: Relation, isIntoSubquery: boolean): boolean {
   if (heightOf(body) > INLINED_HEIGHT_MAX) return false;
@@ -82,7 +88,10 @@ function heightOf(relation: Relation): number {
   return 1 + Math.max(0, ...inputsOf(relation).map(heightOf));
 }
 
-/** Makes the body produce the columns of the use. One that it returns twice is copied. */
+/**
+ * Returns the CTE's body with the column ids of the `cte-scan` that it replaces. If that reads one
+ * column twice, the second becomes a copy of the first.
+ */
 function inPlaceOf({ columns }: RelationOf<'cte-scan'>, body: Relation): Relation {
   const ids = new Map<ColumnId, ColumnId>();
   const copies = columns.flatMap(({ column, source }) => {

@@ -1,7 +1,7 @@
 /**
- * Turns a correlated sub-query for the nearest row in time into an ASOF join. As a sub-query, it
- * would compare each outer row with all earlier rows of its key. These forms are recognised, as a
- * scalar sub-query and as the right side of a LATERAL join:
+ * A step of normalize.ts that turns a correlated sub-query for the nearest row in time into an ASOF
+ * join. As a sub-query, it would compare each outer row with all earlier rows of its key. These
+ * forms are recognised, as a scalar sub-query and as the right side of a LATERAL join:
  *
  *     SELECT level FROM r WHERE r.host = e.host AND r.time <= e.time ORDER BY r.time DESC LIMIT 1
  *     SELECT max(r.time), max_by(level, r.time) FROM r WHERE r.host = e.host AND r.time <= e.time
@@ -65,7 +65,9 @@ interface Nearest {
 /** The ASOF join that replaces a sub-query. */
 interface Joined {
   readonly join: RelationOf<'join'>;
-  /** Whether the joined row is the one that the sub-query would find. */
+  /**
+   * The condition that the join has found a row, and that this row is within the distance limits.
+   */
   readonly isFound: Expression;
   /** Whether the sub-query has a row even if it finds none, as an aggregation has. */
   readonly hasRow: boolean;
@@ -73,12 +75,14 @@ interface Joined {
   valueOf(column: Column): Expression;
 }
 
+/** Returns the same relation if it has no such sub-query. */
 export function withAsofJoins(
   root: Relation,
   context: PlanContext,
   newColumn: NewColumn,
 ): Relation {
-  // The analyser repeats some operands, but a scan can be joined only once.
+  // Count the copies of each sub-query. The analyser repeats some operands, and a repeated
+  // sub-query is not rewritten, because its scan can be joined only once.
   const copies = new Map<ColumnId, number>();
   let hasLateral = false;
   walk(root, {
@@ -96,7 +100,10 @@ export function withAsofJoins(
   return rewriter.hasChanged ? rewritten : root;
 }
 
-/** It does not enter sub-queries, because an ASOF join cannot refer to an enclosing query. */
+/**
+ * Replaces the sub-queries of a tree. It does not look for further ones inside sub-queries, because
+ * an ASOF join cannot refer to an enclosing query.
+ */
 class Rewriter {
   hasChanged = false;
   readonly #context: PlanContext;
@@ -137,13 +144,14 @@ class Rewriter {
     return { ...replaced, [side]: input };
   }
 
+  /** Returns the replacement of a LATERAL join, or undefined if it does not have the pattern. */
   #lateral({ type, left, right, condition }: RelationOf<'join'>): Relation | undefined {
     const isAlways = !condition || (condition.kind === 'literal' && condition.value === true);
     if (right.kind !== 'project' || !(type === 'inner' || (type === 'left' && isAlways)))
       return undefined;
     const made = columnsMadeIn(right);
     if (!right.columns.every(({ id }) => made.has(id))) return undefined;
-    // The result columns are defined anew above the join, so those below it need other ids.
+    // The result columns are computed again above the join, so those below it need other ids.
     const inner = new Map(right.columns.map(({ id, type: of }) => [id, this.#newColumn(of).id]));
     const joined = this.#joined(left, withRenamedColumns(right, inner));
     if (joined === undefined) return undefined;
@@ -176,6 +184,7 @@ class Rewriter {
     const sorted = sortConditions(nearest, { own, outer }, this.#context);
     if (sorted === undefined) return undefined;
     const { compared, filters, limits } = sorted;
+    // An ASOF join compares plain columns, so other operands are computed below it, on their side.
     const additions: readonly [ComputedColumn[], ComputedColumn[]] = [[], []];
     const operands = compared.map((each) =>
       each.operands.map((expression, side) => {
@@ -217,7 +226,10 @@ class Rewriter {
     };
   }
 
-  /** Keeps the first of the rows with equal keys, in the form that the analyser gives this, too. */
+  /**
+   * Keeps the first of the rows with equal keys, in the order `orderBy`. The analyser builds the
+   * same shape for an ASOF join of its own, and by-series/read-ordered.ts recognises it.
+   */
   #firstOfEach(rows: Relation, keys: readonly Expression[], orderBy: readonly SortKey[]): Relation {
     if (orderBy.length === 0) return rows;
     const rank = aggregateOf('row_number', [], this.#newColumn);
@@ -227,6 +239,7 @@ class Rewriter {
   }
 }
 
+/** Returns undefined unless the sub-query picks one row by its time, above a WHERE clause. */
 function nearestIn(query: Relation): Nearest | undefined {
   const definitions = new Map<ColumnId, Expression>();
   let choosing: RelationOf<'sort' | 'aggregate'> | undefined;
@@ -296,14 +309,18 @@ interface Compared {
   readonly operands: readonly [Expression, Expression];
 }
 
+/** The columns that the sub-query's rows have, and those that the outer rows have. */
 interface Sides {
   readonly own: ReadonlySet<ColumnId>;
   readonly outer: ReadonlySet<ColumnId>;
 }
 
 /**
- * Sorts the conditions into those of the join, with the inequality last, the `filters` of the
- * sub-query's own rows, and the `limits` on the distance. Returns undefined if there are others.
+ * Classifies the sub-query's conditions, and returns undefined if one fits no class:
+ *
+ *     compared   the join condition: equalities with the outer row, then one inequality of times
+ *     filters    conditions on the sub-query's own rows
+ *     limits     limits on the distance, which are tested after the join
  */
 function sortConditions(
   { conditions, time, isLatest }: Nearest,
@@ -333,6 +350,7 @@ function sortConditions(
   return { compared: [...equalities, inequality], filters, limits };
 }
 
+/** Returns the condition as a comparison of an outer value with an inner one, if it is one. */
 function comparedIn(condition: Expression, { own, outer }: Sides): Compared | undefined {
   const [[operator, a, b] = []] = comparisonsOf(condition);
   if (!operator || !a || !b || operator === '<>' || innerTypes(a.type).length > 0) return undefined;
@@ -342,7 +360,10 @@ function comparedIn(condition: Expression, { own, outer }: Sides): Compared | un
   return isMirrored ? { operator: MIRRORED[operator], operands: [b, a] } : undefined;
 }
 
-/** The operands of the join are computed for all rows, even where a CASE avoids the sub-query. */
+/**
+ * Whether evaluating this node could raise an error. Operands of the join must not, because they
+ * are computed for all rows, even where a CASE would skip the sub-query.
+ */
 function mayFail(each: Expression): boolean {
   if (each.kind === 'cast') return each.mode !== 'coerce' || each.type.kind === 'timestamp';
   if (each.kind === 'operation') return each.type.kind !== 'timestamp';

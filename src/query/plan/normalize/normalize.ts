@@ -1,13 +1,14 @@
 /**
- * Rewrites a query into one standard form before any other rule looks at it. Each rule then has to
- * recognise only that form, and the speed of a query does not depend on how it is spelled.
+ * Rewrites a query into one standard form. It is the first step of plan-query.ts. Each later rule
+ * then has to recognise only that form, and the speed of a query does not depend on how it is
+ * spelled.
  *
- *     a WITH clause with a single use           is put in the place of that use (inline-ctes.ts)
- *     date_add(), date_diff() and the like      become `time <= other + interval` (time-arithmetic.ts)
- *     a sub-query for the latest earlier row    becomes an ASOF join (nearest-rows.ts)
- *     a grouping by an integer key              groups by its stored text (grouped-keys.ts)
+ *     a WITH clause with a single use          is inlined (inline-ctes.ts)
+ *     date_add(), date_diff() and the like     become `time <= t + interval` (time-arithmetic.ts)
+ *     a sub-query for the latest earlier row   becomes an ASOF join (nearest-rows.ts)
+ *     a grouping by an integer key             groups by its stored text (grouped-keys.ts)
  *
- * Each step returns the very relation that it was given if it changes nothing.
+ * Each step returns the same object if it changes nothing, so `!==` tells whether any has applied.
  */
 import type { Relation } from '../../analyse/typed.ts';
 import type { NewColumn } from '../new-expressions.ts';

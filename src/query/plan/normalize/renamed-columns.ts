@@ -1,4 +1,8 @@
-/** Gives some columns other ids, both where a relation makes them and wherever it uses them. */
+/**
+ * Changes the ids of columns in a tree of relations, both where they are produced and wherever they
+ * are used. Column ids must be unique within a statement, so the rewrites in this directory need
+ * this when they move a subtree or define one of its columns again.
+ */
 import { mapInputs, mapOperands, subqueryOf } from '../../analyse/tree.ts';
 import type { Column, ColumnId, Expression, Relation } from '../../analyse/typed.ts';
 

@@ -1,6 +1,7 @@
 /**
- * Brings arithmetic on times into the form that pruning, joins and kernels understand: one time,
- * compared with a constant or with another time plus an interval.
+ * A step of normalize.ts that rewrites arithmetic on times into the form that the planner can use
+ * for pruning, joins and scan filters: one time, compared with a constant or with another time plus
+ * an interval.
  *
  *     date_add('second', -5, a)                   a - 5s
  *     now() - a < 1h                              a > (the constant now() - 1h)
@@ -10,6 +11,8 @@
  * gets a slightly wider condition on the times themselves in front of it:
  *
  *     to_unixtime(b) - to_unixtime(a) < 15        b < a + 15.004s AND the original
+ *
+ * A comparison is first read as a range for a sum of times (TimeSum), and then solved for one time.
  */
 import { UNIT_NANOS } from '../../../base/time/calendar.ts';
 import type { TimeRange } from '../../../operators/api.ts';
@@ -39,17 +42,23 @@ export interface TimeSum {
   readonly nanos: bigint;
 }
 
-/** A number that measures a sum of times in some unit. */
+/**
+ * A numeric expression that is a sum of times divided by a unit, such as
+ * `date_diff('second', a, b)`.
+ */
 interface Measured {
   readonly sum: TimeSum;
   readonly unitNanos: bigint;
-  /** Whether it is the quotient, rounded towards zero. Otherwise it is only near to that. */
+  /** Whether the number is exactly that quotient, rounded towards zero, rather than close to it. */
   readonly isExact: boolean;
 }
 
 /** The interval that is added to a time has at most 36 years, so that the sum does not overflow. */
 const SHIFT_NANOS_MAX = 2n ** 60n;
-/** Each of two times may have been rounded to a millisecond, and the result to a double. */
+/**
+ * By how much an approximate condition is widened. Each of two times may have been rounded to a
+ * millisecond, and the result to a double.
+ */
 const MARGIN_NANOS = 4_000_000n;
 
 const MEASURING_UNITS: ReadonlyMap<string, bigint> = new Map([
@@ -58,6 +67,7 @@ const MEASURING_UNITS: ReadonlyMap<string, bigint> = new Map([
   ['to_unixtime', 1_000_000_000n],
 ]);
 
+/** Rewrites all expressions, also in sub-queries. Returns the same relation if none changes. */
 export function withStandardTimes(root: Relation, constants: Constants): Relation {
   let hasChanged = false;
   const relation = (each: Relation): Relation => mapInputs(each, relation, expression);
@@ -116,11 +126,16 @@ function asAddition(call: Expression, constants: Constants): Expression | undefi
   return unitNanos && units !== undefined ? shifted(time!, units * unitNanos) : undefined;
 }
 
+/**
+ * Rewrites a comparison or BETWEEN. Returns undefined if it already has the standard form, or
+ * cannot be brought into it.
+ */
 function asTimeComparison(condition: Expression, constants: Constants): Expression | undefined {
   const comparisons = comparisonsOf(condition);
   if (comparisons.every(([, left, right]) => isStandard(left, right, constants))) return undefined;
   const parts = comparisons.map((each) => limitsOf(each, constants));
-  // The times are evaluated more than once afterwards.
+  // The rewritten condition may evaluate a time more than once, which rules out volatile calls and
+  // sub-queries.
   const isFixed = (each: Expression) => isVolatileCall(each) || subqueryOf(each) !== undefined;
   if (!parts.every((part) => part !== undefined) || anyWithin(condition, isFixed)) return undefined;
   const conditions = parts.map(({ sum, range }) => conditionOn(sum, range));
@@ -160,12 +175,15 @@ function limitsOf(
     ? exactRange(operator, limit, measured.unitNanos)
     : widerRange(operator, Number(limit), measured);
   if (range === undefined) return undefined;
-  // Rounding towards zero treats both signs alike.
+  // For abs(), the lower end mirrors the upper one, as rounding towards zero is symmetric.
   const both = isAbsolute ? { ...range, from: 1n - range.until! } : range;
   return { sum: measured.sum, range: both, isExact };
 }
 
-/** Returns the durations whose number of whole units satisfies the comparison. */
+/**
+ * Returns the durations whose number of whole units satisfies the comparison. Units are counted by
+ * rounding towards zero, so all durations between -1 and 1 unit, exclusive, count as 0.
+ */
 function exactRange(operator: Comparison, limit: bigint, unitNanos: bigint): TimeRange | undefined {
   const shortestWith = (units: bigint) =>
     units > 0n ? units * unitNanos : (units - 1n) * unitNanos + 1n;
@@ -197,6 +215,7 @@ function widerRange(
   );
 }
 
+/** Recognises date_diff(), to_unixtime() and the like, and the difference of two such calls. */
 function measuredIn(expression: Expression, constants: Constants): Measured | undefined {
   if (expression.kind === 'cast' && expression.mode === 'coerce')
     return measuredIn(expression.value, constants);
@@ -204,7 +223,8 @@ function measuredIn(expression: Expression, constants: Constants): Measured | un
     const [a, b] = expression.operands.map((each) =>
       each.kind === 'call' ? measuredIn(each, constants) : undefined,
     );
-    // The difference of two counts of larger units is too far from that of the times.
+    // Each operand may be off by one unit. For truncated units above a millisecond, the difference
+    // could be off by more than MARGIN_NANOS.
     const isFine = a && (a.unitNanos < MARGIN_NANOS / 2n || !a.isExact);
     if (!isFine || a.unitNanos !== b?.unitNanos || a.isExact !== b.isExact) return undefined;
     return { sum: plus(a.sum, negated(b.sum)), unitNanos: a.unitNanos, isExact: false };
@@ -225,7 +245,10 @@ function measuredIn(expression: Expression, constants: Constants): Measured | un
   return sum ? { sum, unitNanos, isExact: type.kind === 'bigint' } : undefined;
 }
 
-/** Returns the condition that a sum is within a range, if the sum has one time or a difference. */
+/**
+ * Builds the condition that a sum is within a range, solved for one time. Returns undefined unless
+ * the sum has one time or the difference of two, and the bounds do not overflow.
+ */
 function conditionOn(sum: TimeSum, { from, until }: TimeRange): Expression | undefined {
   const { added, subtracted, nanos } = sum;
   if (added.length > 1 || subtracted.length > 1) return undefined;

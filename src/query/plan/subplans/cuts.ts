@@ -1,6 +1,12 @@
 /**
- * Cuts a query in two: a part that runs once for each share of a large scan's rows, and the rest,
- * which reads the rows of all parts. A grouping, DISTINCT or a limited sort can be in both.
+ * Finds the ways in which several workers can share a query over a large scan. A *cut* divides the
+ * logical plan in two. The *part* runs once for each share of the scan's rows, as a subplan in a
+ * worker. The *rest* runs once, in the member (the process that has received the query), over the
+ * rows of all parts. physical/subplans/choose-cut.ts chooses among the cuts.
+ *
+ * The rows are divided either in any way, or by a *key*, which is a dimension or the measure name.
+ * spread.ts finds how much of the plan can be in the part. A grouping, DISTINCT or a limited sort
+ * just above that runs in two phases, one on each side (phases.ts):
  *
  *     aggregate  max(step)                   rest   aggregate  max(m)
  *       window  step := … BY device    ──►            scan 1
@@ -8,8 +14,8 @@
  *                                                     window  step := … BY device
  *                                                       scan 1
  *
- * If the rest begins with a grouping and then reduces its groups, it is cut once more, so that they
- * can be merged in partitions.
+ * If the rest begins with a grouping and then reduces its groups, for example by HAVING, it is cut
+ * once more. Workers then also *merge* the groups, each those of one hash partition.
  */
 import { conjunction, literal } from '../../analyse/build.ts';
 import {
@@ -50,7 +56,10 @@ export interface Cut extends Pick<Spread, 'keys'> {
   readonly part: Relation;
   /** The columns that the part returns. */
   readonly columns: readonly Column[];
-  /** It has a scan without columns in place of the part, with the id of the divided scan. */
+  /**
+   * The rest of the query. In place of the part, it has a scan without columns, whose id is that of
+   * the divided scan.
+   */
   readonly rest: Relation;
   readonly lastColumn: number;
   /**
@@ -61,7 +70,10 @@ export interface Cut extends Pick<Spread, 'keys'> {
   readonly merge?: Merge | undefined;
 }
 
-/** A cut of the rest, for any division of the parts' rows that keeps equal keys together. */
+/**
+ * A second cut, of the rest. Its part finishes the groups, and is correct for any division of the
+ * first parts' rows that keeps rows with equal `keys` together.
+ */
 export interface Merge extends Pick<Cut, 'part' | 'columns' | 'rest' | 'lastColumn'> {
   readonly keys: readonly Column[];
 }
@@ -69,7 +81,7 @@ export interface Merge extends Pick<Cut, 'part' | 'columns' | 'rest' | 'lastColu
 /** The values of a key from `from` up to, not including, `until`. NULL is a range by itself. */
 export type KeyInterval = { readonly from: string; readonly until: string | undefined } | null;
 
-/** The physical types that an exchange can return, and those in which they travel. */
+/** The DuckDB types that a part may return, each with the type in which it is sent. */
 export const SENT_TYPES = new Map<string, 'boolean' | 'bigint' | 'double' | 'varchar'>([
   ['BOOLEAN', 'boolean'],
   ['INTEGER', 'bigint'],
@@ -78,7 +90,10 @@ export const SENT_TYPES = new Map<string, 'boolean' | 'bigint' | 'double' | 'var
   ['VARCHAR', 'varchar'],
 ]);
 
-/** Returns the highest cut for a division without a key, and for one by each key of the scan. */
+/**
+ * Returns the possible cuts above the scan `id`: one for any division of its rows, and one for the
+ * division by each of its keys. Each has as much of the plan in its part as possible.
+ */
 export function cutsOf(
   plan: QueryPlan,
   context: PlanContext,
@@ -90,6 +105,7 @@ export function cutsOf(
   if (scan?.kind !== 'scan' || endsEarly(path)) return [];
   const query = { plan, context, path, scan, isSmall, writesFiles: context.unload !== undefined };
   const ofDistincts = withGroupedDistincts(query);
+  // The rewrite of DISTINCT aggregates is used only if workers can then merge the groups.
   const merged = ofDistincts && cutBy(undefined, ofDistincts);
   const byObjects = merged?.merge ? merged : cutBy(undefined, query);
   return [byObjects, ...keysOf(scan).map((key) => cutBy(key, query))].flatMap((cut) => cut ?? []);
@@ -108,6 +124,7 @@ function highestCut(spreads: readonly Spread[], query: Query): Cut | undefined {
   return undefined;
 }
 
+/** Cuts the rest once more, if it begins with a grouping whose groups are reduced further. */
 function mergeOf({ rest, lastColumn }: Cut, whole: Query): Merge | undefined {
   const path = pathFrom(whole.scan.scan, rest);
   const [, grouping, ...above] = path;
@@ -116,12 +133,13 @@ function mergeOf({ rest, lastColumn }: Cut, whole: Query): Merge | undefined {
   const groups: Spread = { relation: grouping, keys: new Map(), columns: new Set() };
   const query = { ...whole, plan: { ...whole.plan, lastColumn }, path, writesFiles: false };
   const cut = highestCut(spreadsAbove(groups, above, isNeverSmall), query);
-  // Unless their groups are reduced, the member would get as many rows as it does without it.
+  // The grouping itself is one reduction. Without another, the member would receive every group
+  // anyway.
   const isWorthIt = cut && cut.reductions.length > 1 && scansOf(cut.part).length === 1;
   return isWorthIt ? { ...cut, keys } : undefined;
 }
 
-/** A merge reads no table. */
+/** Counts no scan as small, so that a merge never includes a read of a table. */
 const isNeverSmall: IsSmall = () => false;
 
 function keysOfGroups(relation: Relation): readonly Column[] {
@@ -129,7 +147,10 @@ function keysOfGroups(relation: Relation): readonly Column[] {
   return relation.kind === 'aggregate' && relation.sets.length === 1 ? relation.keys : [];
 }
 
-/** Rewrites the first grouping above the scan. */
+/**
+ * Returns the query with the DISTINCT aggregates of the first grouping above the scan turned into
+ * two groupings (grouped-distincts.ts), or undefined if that is not possible.
+ */
 function withGroupedDistincts(query: Query): Query | undefined {
   const { plan, path, scan } = query;
   let { lastColumn } = plan;
@@ -151,6 +172,7 @@ function endsEarly(path: readonly Relation[]): boolean {
   return first?.kind === 'sort' && first.keys.length === 0;
 }
 
+/** A query that is being cut. `path` has its relations from the divided scan up to the root. */
 interface Query {
   readonly plan: QueryPlan;
   readonly context: PlanContext;
@@ -161,7 +183,11 @@ interface Query {
   readonly writesFiles: boolean;
 }
 
-/** Returns undefined unless the part returns fewer rows than it reads, and has all large scans. */
+/**
+ * Cuts the plan above `relation`, or between the phases of its parent if that can be split. Returns
+ * undefined unless the part reduces its rows, its columns can be sent, and no large scan is left in
+ * the rest.
+ */
 function cutAbove({ relation, keys }: Spread, query: Query): Cut | undefined {
   const { plan, context, path, scan, isSmall, writesFiles } = query;
   let { lastColumn } = plan;
@@ -185,6 +211,7 @@ function cutAbove({ relation, keys }: Spread, query: Query): Cut | undefined {
   return hasAll ? { keys, part, columns, rest, lastColumn, reductions } : undefined;
 }
 
+/** Whether the relation probably returns far fewer rows than it reads. */
 function reduces(relation: Relation, context: PlanContext): boolean {
   if (relation.kind === 'filter') {
     // Conditions on the time have pruned the objects already, so most rows pass them.
@@ -198,8 +225,10 @@ function reduces(relation: Relation, context: PlanContext): boolean {
   return relation.kind === 'aggregate' || relation.kind === 'distinct' || relation.kind === 'sort';
 }
 
+/** Returns the columns of the part that the rest or the query's result uses. */
 function columnsBetween(part: Relation, rest: Relation, { outputs }: QueryPlan): readonly Column[] {
   const used = new Set(outputs.map(({ id }) => id));
+  // The callback always returns false. It only collects the ids.
   refersTo(rest, (id) => !used.add(id));
   walk(rest, {
     relation(each) {
@@ -218,7 +247,7 @@ function outputsOf(relation: Relation): readonly Column[] {
   return [...passed, ...ownColumnsOf(relation)];
 }
 
-/** Returns the part for the series whose keys are in an interval. */
+/** Returns the part with a filter on each divided scan, which keeps the keys in one interval. */
 export function partWithin({ part, keys }: Cut, interval: KeyInterval): Relation {
   const narrow = (each: Relation): Relation => {
     const key = each.kind === 'scan' ? keys.get(each.scan) : undefined;

@@ -1,5 +1,7 @@
 /**
- * Turns the aggregates of distinct values into two groupings, which can be computed in parts:
+ * Rewrites an aggregation with DISTINCT aggregates into two groupings, so that workers can share it
+ * (cuts.ts). Distinct counts of different workers cannot be added up, but a grouping by the counted
+ * value can be computed in parts and merged:
  *
  *     aggregate [site]  count(DISTINCT x), sum(y)        aggregate [site]  count(v), sum(s)
  *                                                  ──►     aggregate [site, v]  s := sum(y)
@@ -12,7 +14,10 @@ import { complete } from '../kernel-input.ts';
 import { columnOf, extended, type NewColumn } from '../new-expressions.ts';
 import { dividerOfRows } from './phases.ts';
 
-/** Returns undefined unless it is a grouping whose distinct values are all of one expression. */
+/**
+ * Returns undefined unless the relation is a grouping whose DISTINCT aggregates all have the same
+ * argument, and whose other aggregates can be split into two phases.
+ */
 export function groupedDistincts(relation: Relation, newColumn: NewColumn): Relation | undefined {
   if (relation.kind !== 'aggregate' || relation.sets.length > 1) return undefined;
   const calls = relation.aggregates.filter(({ distinct }) => distinct);

@@ -1,11 +1,22 @@
-/** Splits a grouping, DISTINCT or a limited sort into a phase for each part, and a final one. */
+/**
+ * Splits a grouping, DISTINCT or a limited sort into two phases, for a query that workers share
+ * (cuts.ts). Each worker runs the first phase on its own rows, and the second combines the results:
+ *
+ *     relation                first phase             second phase
+ *     count(*), sum(x), …     partial aggregates      their combination (aggregate-divider.ts)
+ *     DISTINCT                DISTINCT                DISTINCT
+ *     sort LIMIT n OFFSET k   sort LIMIT n + k        sort LIMIT n OFFSET k
+ */
 import type { Relation } from '../../analyse/typed.ts';
 import { AggregateDivider } from '../aggregate-divider.ts';
 import { secondPhase } from '../divided-grouping.ts';
 import { complete } from '../kernel-input.ts';
 import { extended, type NewColumn } from '../new-expressions.ts';
 
-/** Returns what each part computes of the relation, and what then combines their `rows`. */
+/**
+ * Returns the first and the second phase, or undefined if the relation cannot be split. `rows` is
+ * the input of the second phase, and stands for the results of all first phases.
+ */
 export function phasesOf(
   relation: Relation,
   rows: Relation,
@@ -28,7 +39,10 @@ export function phasesOf(
   return results && [partial, extended(secondPhase(relation, rows, divider.above), results)];
 }
 
-/** Its partial aggregates are for SQL, which can evaluate any filter. */
+/**
+ * Returns a divider for a first phase that runs in SQL. SQL can evaluate any FILTER clause, so
+ * nothing has to become a further key of the partial groups.
+ */
 export function dividerOfRows(newColumn: NewColumn): AggregateDivider {
   const groups = { read: () => undefined };
   return new AggregateDivider({ groups, isOfKernel: () => true, newColumn });

@@ -1,10 +1,15 @@
 /**
- * Finds the relations above a scan that can be computed in parts: if the scan's rows are divided in
- * any way, or by the value of a key, the relation's rows are those of all parts together.
+ * Finds out how much of a query several workers can compute independently, each from a share of one
+ * scan's rows. cuts.ts calls it. A relation can be computed in such *parts* if its rows are simply
+ * those of all parts together.
  *
+ * That depends on how the scan's rows are divided: in any way, or by a *key*, a dimension or the
+ * measure name, so that rows with equal values are in the same part.
+ *
+ *     relation                                               requires
  *     filters, computed columns, joins with small tables     any division
- *     windows, groupings, DISTINCT                           one by a key that they have
- *     joins of two large tables                              one by a key that they compare
+ *     windows, groupings, DISTINCT                           a division by one of their keys
+ *     joins of two large tables                              both divided by a join key
  */
 import { noOtherFields } from '../../../base/fast-paths.ts';
 import { expressionsOf, inputsOf, walk, walkExpression } from '../../analyse/tree.ts';
@@ -21,6 +26,7 @@ import { conjunctsOf } from '../predicate.ts';
 import { scansOf } from '../scan-plan.ts';
 import { keyTextOf } from '../typed-keys.ts';
 
+/** A relation that can be computed in parts, and how its rows are divided among them. */
 export interface Spread {
   readonly relation: Relation;
   /** The key of each scan that is divided by one. */
@@ -29,10 +35,10 @@ export interface Spread {
   readonly columns: ReadonlySet<ColumnId>;
 }
 
-/** Whether each part may read all rows of a scan. */
+/** Whether a scan is small enough for every part to read all its rows. */
 export type IsSmall = (scan: ScanId) => boolean;
 
-/** Returns the relations from the scan up to the root. It is empty if the scan is in a sub-query. */
+/** Returns the relations from the scan up to the root, or none if the scan is in a sub-query. */
 export function pathFrom(scan: ScanId, root: Relation): readonly Relation[] {
   if (root.kind === 'scan') return root.scan === scan ? [root] : [];
   const inputs = root.kind === 'join' && root.lateral ? [root.left] : inputsOf(root);
@@ -40,13 +46,17 @@ export function pathFrom(scan: ScanId, root: Relation): readonly Relation[] {
   return below ? [...below, root] : [];
 }
 
+/** Returns the columns by which the scan's rows can be divided. */
 export function keysOf({ columns }: Scan): readonly ScanColumn[] {
   return columns.filter(
     ({ source }) => source.kind === 'dimension' || source.kind === 'measure_name',
   );
 }
 
-/** Describes the first relations of a path, as far as they can be computed in parts. */
+/**
+ * Takes a path from a scan up to the root, and returns a Spread for each relation until one cannot
+ * be computed in parts. Without `key`, the scan's rows may be divided in any way.
+ */
 export function spreadsAlong(
   [relation, ...above]: readonly Relation[],
   key: ScanColumn | undefined,
@@ -57,7 +67,7 @@ export function spreadsAlong(
   return spreadsAbove({ relation, keys, columns: new Set(key && [key.column.id]) }, above, isSmall);
 }
 
-/** The same for a path that begins with a relation whose rows are divided already. */
+/** Like spreadsAlong(), for a path that begins above `first`, whose rows are already divided. */
 export function spreadsAbove(
   first: Spread,
   above: readonly Relation[],
@@ -72,6 +82,10 @@ export function spreadsAbove(
   return spreads;
 }
 
+/**
+ * Returns how the relation's rows are divided, given how those of its input are, or undefined if it
+ * needs the rows of several parts together.
+ */
 function spreadOf(relation: Relation, input: Spread, isSmall: IsSmall): Spread | undefined {
   const isKey = (each: Expression) => isKeyOf(input, each);
   const hasKey = (ids: readonly ColumnId[]) => ids.some((id) => input.columns.has(id));
@@ -108,6 +122,10 @@ function isKeyOf({ columns }: Spread, expression: Expression): boolean {
   return text.kind === 'column' && columns.has(text.column);
 }
 
+/**
+ * A join can be computed in parts if its other side is divided by the same key, or if that side is
+ * small, so that every part can read all of it (a broadcast join).
+ */
 function joined(join: RelationOf<'join'>, own: Spread, isSmall: IsSmall): Spread | undefined {
   const { kind: _kind, lateral, type, left, right, condition, asof, ...rest } = join;
   noOtherFields(rest);
@@ -120,14 +138,18 @@ function joined(join: RelationOf<'join'>, own: Spread, isSmall: IsSmall): Spread
     const mayBroadcast = isPreserved && !(asof && side === 'right');
     return mayBroadcast && isBroadcast(otherSide, isSmall) ? own : undefined;
   }
-  // The key of a side is NULL in every part where it has no match.
+  // An outer join makes the key of a side NULL where that side has no match, and this happens in
+  // every part. Such a column no longer tells which part a row is in.
   const whole =
     type === 'inner' ? [own, other] : type === 'full' ? [] : [isPreserved ? own : other];
   const columns = new Set(whole.flatMap((each) => [...each.columns]));
   return { relation: join, keys: new Map([...own.keys, ...other.keys]), columns };
 }
 
-/** Finds a key of the other side of a join that the condition equates with the own one. */
+/**
+ * Returns a division of the join's other side by a key that the condition equates with the key of
+ * `own`. Matching rows are then in the same part.
+ */
 function dividedAlike(
   side: Relation,
   own: Spread,
@@ -148,7 +170,10 @@ function dividedAlike(
     .find((spread) => spread && compared.some((each) => isKeyOf(spread, each)));
 }
 
-/** The rows of other relations may depend on the order in which they get their input. */
+/**
+ * The relations that return the same rows in every part. Those of others, such as a limited sort,
+ * may depend on the order of their input.
+ */
 const DETERMINISTIC: ReadonlySet<Relation['kind']> = new Set([
   'single-row',
   'values',
@@ -160,6 +185,9 @@ const DETERMINISTIC: ReadonlySet<Relation['kind']> = new Set([
   'set',
 ] as const);
 
+/**
+ * Whether every part can compute the whole relation: it is deterministic, and its scans are small.
+ */
 function isBroadcast(relation: Relation, isSmall: IsSmall): boolean {
   const check = repeatability(isSmall);
   walk(relation, check);
@@ -173,6 +201,10 @@ export function isRepeatable(relation: Relation, isSmall: IsSmall): boolean {
   return check.holds;
 }
 
+/**
+ * Returns a tree visitor whose `holds` becomes false at a large scan or at anything that is not
+ * deterministic.
+ */
 function repeatability(isSmall: IsSmall) {
   const check = {
     holds: true,
