@@ -1,6 +1,8 @@
 /**
- * The operators that read and aggregate rows, as plain data, with their filters, kernels and
- * costs. The planner builds them, and `scan` runs them in any thread of any process.
+ * The public interface of `operators/`, which describes the steps of a query that read and
+ * aggregate rows without SQL. Operators, their filters and their cost estimates are all plain data.
+ * The planner (`query/physical/`) builds them, and `scan/execute/` runs them in any thread of any
+ * process. Start reading at operators.ts.
  */
 
 export {

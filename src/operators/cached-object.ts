@@ -1,6 +1,15 @@
 /**
- * Describes an object to the thread that decodes it, and estimates the memory that it takes once it
- * is decoded. Pure.
+ * Describes an object (a Parquet file of sealed rows) to the thread that reads it, and estimates
+ * the work and the memory of decoding it. The planner puts these descriptions into scans, and the
+ * caches in scan/cache/ use the estimates to decide what fits.
+ *
+ * An object can be held in memory in two forms, whose types are both defined here:
+ *
+ *     object cache   decoded into a tile, the layout of recent rows: by series, in order of time
+ *     column cache   single columns in the order of the file, packed into few bytes
+ *
+ * A *large column* has many or long strings, so its size cannot be estimated from the number of
+ * rows. The functions here have no side effects.
  */
 
 import { assertDefined } from '../base/assert.ts';
@@ -13,7 +22,10 @@ import type { MagneticStore, ReadableObject, StoredFile } from '../magnetic/api.
 import type { LentMemory, RowOfBatch, SealedSeries, TileImage } from '../memory/api.ts';
 import { MEASURE_NAME_ID, SERIES_KEYS, type TileObject } from '../tiles/api.ts';
 
-/** An object to decode into the layout of a hot tile, with the requested columns. */
+/**
+ * What a thread has to know to decode the requested columns of an object. Despite the name, the
+ * object need not be in a cache.
+ */
 export interface CachedObject extends ReadableObject {
   readonly table: TableId;
   readonly minTime: bigint;
@@ -54,17 +66,18 @@ export function keyHashOf(id: number, value: string): number {
   return hash32(value, id - MEASURE_NAME_ID) | 0;
 }
 
-/** With `points`, rows that are far from all of them need not be decoded. */
+/** An object to decode. If `points` is present, rows far from all of them need not be decoded. */
 export interface ObjectPart extends CachedObject {
   readonly points?: Points;
 }
 
+/** Returns a string that identifies a series, for use as the key of a map. */
 export function seriesKeyOf({ dimensions, measureName }: RowOfBatch['series']): string {
   const sorted = dimensions.toSorted((a, b) => a.id - b.id);
   return JSON.stringify([measureName, ...sorted.flatMap(({ id, value }) => [id, value])]);
 }
 
-/** An object (`resident`) with its file, so that the file can be fetched and pinned locally. */
+/** An object's description (`resident`) and its file, so that any process can fetch and read it. */
 export interface DecodableObject {
   readonly file: StoredFile;
   readonly resident: CachedObject;
@@ -83,6 +96,7 @@ export interface DecodedObject {
   readonly columns: CachedObject['columns'];
 }
 
+/** Describes an object of the tile index for a scan that reads the measures in `deps.columns`. */
 export function decodableObject(
   object: TileObject,
   deps: Pick<CachedObject, 'columns'> & {
@@ -96,6 +110,7 @@ export function decodableObject(
     name: assertDefined(table.schema.seriesKey(id), `dimension ${id}`),
   }));
   const { minTime, maxTime } = object;
+  // If the tile index has not counted the series, they are few, unless their keys are large.
   const series = object.series?.count ?? (isDecodable(object, []) ? undefined : object.rows);
   const hasSummary = ((object.base ?? object).summarySpanNanos ?? 0n) > 0n;
   const about = { table: table.id, minTime, maxTime, dimensions, series, hasSummary };
@@ -142,9 +157,11 @@ export function columnsIn(
 }
 
 /**
- * Whether these measure columns of an object may be decoded together into a tile.
- * `textBytesMax` limits the strings of large columns. Tiles are cached by their file, so the rows
- * that only one snapshot has of it are never decoded.
+ * Whether these measure columns of an object may be decoded together into a tile. That is not so if
+ * its series keys are large, or if the strings of its large columns exceed `textBytesMax`.
+ *
+ * An object with a `visibility`, of which this snapshot sees only some rows, is never decoded: the
+ * cache identifies a tile by its file, and would return it to other snapshots too.
  */
 export function isDecodable(
   object: Pick<TileObject, 'columns' | 'largeColumns' | 'visibility'>,
@@ -157,6 +174,7 @@ export function isDecodable(
   return textBytesOf(columnsIn(object, columns)) <= textBytesMax;
 }
 
+/** Returns the size of the distinct strings in the large columns among `columns`. */
 export function textBytesOf(columns: CachedObject['columns']): number {
   return sumOf(columns, ({ textBytes = 0 }) => textBytes);
 }
@@ -192,20 +210,26 @@ export function decodingBytes(object: CachedObject): number {
   return chunkBytes(object) + (object.series ?? 0) * DECODING_SERIES_BYTES;
 }
 
+/** How a packed column stores its values. A `code` is a string's number in the dictionary. */
 export type CellKind = 'double' | 'integer' | 'code' | 'boolean';
 
+/**
+ * One column of an object in the format of the column cache (scan/read/packed/packed-format.ts).
+ */
 export interface PackedColumn<Blocks = Int32Array> {
   readonly kind: CellKind;
   /** The number of rows that are not NULL, and of distinct strings. */
   readonly values: number;
   readonly texts: number;
+  /** One block of values for each row group. */
   readonly chunks: Blocks;
+  /** The blocks of the dictionary, if the column has strings. */
   readonly pages: Blocks;
 }
 
-/** A column whose blocks are given by their addresses in the slabs. */
+/** A packed column in shared memory. Its blocks are given by their addresses there. */
 export interface ColumnInCache extends PackedColumn {
-  /** It is never reused in a process. */
+  /** Identifies this entry of the cache. An id is never reused within a process. */
   readonly id: number;
   readonly bytes: number;
 }

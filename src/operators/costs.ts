@@ -1,4 +1,12 @@
-/** Estimates the work and the memory of a kernel before it reads any rows. Pure. */
+/**
+ * Estimates the time and the memory that a kernel (a filter and an aggregation that run in one
+ * pass, without SQL) will need, before any row is read. The planner uses this to choose between a
+ * kernel and SQL, and to decide how many threads are worthwhile.
+ *
+ * Work is measured in *cells*: one cell is the work of reading one value from memory. Memory
+ * depends on the number of *states*, the unfinished aggregates of each group. A *split* is one
+ * input of a scan (splits.ts), and an *extent* is its size in rows, series and time (extents.ts).
+ */
 
 import { sumOf } from '../base/numbers/arithmetic.ts';
 import { SUMMARY_ROWS_PER_CELL_MIN } from '../magnetic/api.ts';
@@ -25,6 +33,7 @@ export interface SampledValues {
 
 /** What is known about the groups of a kernel besides the sizes of its sources. */
 export interface GroupFacts {
+  /** A sample of the keys that are measures or computed values, if one could be taken. */
   readonly values?: SampledValues | undefined;
   /** An upper bound on the groups that the dimensions among the keys make. */
   readonly seriesGroups?: number;
@@ -46,8 +55,10 @@ export function fitsKernel(
 ): boolean {
   const { keys, aggregates } = kernel;
   const rows = rowsOf(extents);
+  // SQL is faster if many rows have a key that no other row has.
   if (values !== undefined && values.unseen > rows * thresholds.rareShareMax) return false;
   const kept = keptValues(kernel, extents, isStreaming ? 1 : seriesGroups);
+  // `kept` assumes COSTS.keyValues values of a key. It is scaled up if the sample has more.
   const counted = Math.min(
     rows * aggregates.length,
     kept * Math.max(1, (values?.seen ?? 0) / COSTS.keyValues),
@@ -57,7 +68,7 @@ export function fitsKernel(
   const bytes = counted * COSTS.countedValueBytes + points * COSTS.mergedPointBytes;
   if (bytes > engineBytesMax) return false;
   if (alwaysFits(kernel, rows, thresholds)) return true;
-  // A string that is counted takes as much as a group.
+  // Each distinct string of an exact count(DISTINCT) takes as much memory as a group.
   const hasValues = valueKeysOf(kernel).length + countedTextsOf(kernel).length > 0;
   const { seen, unseen } = values ?? { seen: 1, unseen: hasValues ? rows : 0 };
   const groups = Math.min(rows, binsMax(keys, extents) * seen + unseen);
@@ -80,7 +91,10 @@ export function keptValues(
   );
 }
 
-/** Each row adds at most one group, and one state, value and point for each aggregate. */
+/**
+ * Whether the states fit even in the worst case, in which each row adds a group and, for each
+ * aggregate, a state, a distinct value and a point of a time series.
+ */
 export function alwaysFits({ aggregates }: ScanKernel, rows: number, limits: Thresholds): boolean {
   return rows * (1 + 3 * aggregates.length) <= limits.kernelStatesMax;
 }
@@ -107,8 +121,8 @@ function pointsOf(aggregates: readonly KernelAggregate[]): number {
 }
 
 /**
- * Estimates the cost of reading the sources, in cells read by a kernel. Tile rows are counted from
- * slice statistics, without reading them.
+ * Estimates the work of running a kernel over these splits, in cells. In a tile, each *slice* (a
+ * run of rows of one series) has a fixed cost, in addition to that of its rows.
  */
 export function kernelCells(kernel: ScanKernel, sources: readonly Split[]): number {
   const { aggregated, filtered } = columnsRead(kernel);
@@ -128,6 +142,7 @@ export function kernelCells(kernel: ScanKernel, sources: readonly Split[]): numb
         return cachedCells(source.resident) * COSTS.decodedCells;
       case 'overlap':
         return overlapCells([source]) + sumOf([...source.objects, ...source.tiles], cellsOf);
+      // These rows are read by the member of the cluster that holds them.
       case 'generation':
         return 0;
     }
@@ -135,7 +150,10 @@ export function kernelCells(kernel: ScanKernel, sources: readonly Split[]): numb
   return sumOf(sources, cellsOf);
 }
 
-/** Returns an upper bound on the number of cells in an object's summary. */
+/**
+ * Returns an upper bound on the entries of an object's summary. Such an entry, also called a cell,
+ * has the precomputed aggregates of one series in one span of time.
+ */
 export function summedCells({ resident }: ObjectSplit): number {
   return resident.rows / SUMMARY_ROWS_PER_CELL_MIN;
 }

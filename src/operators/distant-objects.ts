@@ -1,4 +1,14 @@
-/** Finds the objects that an ASOF join reads only while some key has no nearer row. Pure. */
+/**
+ * Finds the objects (Parquet files) on the right side of an ASOF join that may not have to be read.
+ *
+ * A join on `left.time >= right.time` needs the latest right row at or before each left row, which
+ * may be arbitrarily old. Objects that end before the first left row are *distant*: the join
+ * decodes them from the nearest on, and stops once every key has a row. For `<` and `<=`, the same
+ * goes for objects that begin after the last left row.
+ *
+ * scan/execute/by-series/open-partitions.ts reads them that way. The planner leaves them out of its
+ * memory estimate, and file-reads.ts does not have them fetched in advance.
+ */
 import { larger, smaller } from '../base/numbers/arithmetic.ts';
 import { extentsOf, timesOf } from './extents.ts';
 import type { TimeRange } from './filter.ts';
@@ -6,7 +16,7 @@ import { type BySeries, type Scan, scanOf } from './operators.ts';
 import { isInMemory, type ObjectSplit, type Split } from './splits.ts';
 
 export interface DistantObjects {
-  /** The times before all left rows, or those after them. */
+  /** The times before all left rows, or after them if the join looks forward in time. */
   readonly beyond: TimeRange;
   /** The uncached objects that have only such times, the nearest first. */
   readonly objects: readonly ObjectSplit[];
@@ -33,7 +43,7 @@ export function distantObjects(operator: BySeries, scan: Scan): DistantObjects |
   return objects.length > 0 ? { beyond, objects } : undefined;
 }
 
-/** Returns times between which all requested rows of the split lie. */
+/** Returns times whose minimum and maximum enclose all requested rows of the split. */
 function requestedTimes(split: Split): readonly bigint[] {
   if (split.kind === 'overlap') return [...split.objects, ...split.tiles].flatMap(requestedTimes);
   const times = timesOf(extentsOf([split]));

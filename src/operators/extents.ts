@@ -1,4 +1,8 @@
-/** Derives the rows, series, times and groups of splits from their statistics. Pure. */
+/**
+ * Estimates how many rows, series, time bins and groups a scan has, from statistics alone. The
+ * planner's cost estimates are based on these numbers. Each input of a scan (a *split*, see
+ * splits.ts) is first reduced to an *extent*: its rows, its series and its range of time.
+ */
 
 import { larger, smaller, sumOf } from '../base/numbers/arithmetic.ts';
 import { type ScanKernel, valueKeysOf } from './kernel.ts';
@@ -13,7 +17,11 @@ export interface Extent {
   readonly maxTime: bigint | undefined;
 }
 
-/** Estimates the number of groups. */
+/**
+ * Estimates the groups of a GROUP BY as series × time bins × values of the other keys. This is not
+ * a strict bound: it assumes that the extents have the same series, and that each key which is a
+ * measure has COSTS.keyValues values.
+ */
 export function groupsMax({ keys }: Pick<ScanKernel, 'keys'>, extents: readonly Extent[]): number {
   if (keys.length === 0) return 1;
   const isBySeries = keys.some(({ kind }) => kind === 'series');
@@ -30,7 +38,7 @@ export function isBySeriesAndTime({ keys }: Pick<ScanKernel, 'keys'>): boolean {
   return (['series', 'bin'] as const).every((kind) => keys.some((key) => key.kind === kind));
 }
 
-/** Returns the extents of the sources that this process reads. */
+/** Returns the extents of splits. Rows that another member of the cluster holds are left out. */
 export function extentsOf(sources: readonly Split[]): readonly Extent[] {
   const extents: Extent[] = [];
   for (const split of sources) {
@@ -68,7 +76,9 @@ export function binsMax(keys: ScanKernel['keys'], extents: readonly Extent[]): n
   return times === undefined ? 0 : Number((times.last - times.first) / bin.nanos) + 2;
 }
 
-/** Unless the tile index has counted the series, they are assumed to be long. */
+/**
+ * If the tile index has no count of the series, each is assumed to have COSTS.rowsPerSeries rows.
+ */
 function extentOf({ resident, rows: { fromTime, untilTime } }: ObjectSplit): Extent {
   const { rows, minTime, maxTime } = resident;
   return {

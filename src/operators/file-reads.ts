@@ -1,6 +1,14 @@
 /**
- * Derives which parts of their files the operators read. A thread uses that to ask for them, and
- * its process to fetch them before the thread needs them. Pure.
+ * Works out which parts of which Parquet files an operator will read: columns, Bloom filters, and
+ * the *summary*, which lists an object's series and has precomputed aggregates of them.
+ *
+ * The files may be in a remote object store. The process that runs an operator calls fileReadsOf()
+ * to fetch those parts in advance, and the thread that reads them (scan/read/) calls the smaller
+ * functions here to request them. Sharing this code keeps the two in agreement.
+ *
+ * An *object* is one such file, a *split* is one input of a scan (splits.ts), and a *field* is a
+ * column of a file, identified by its Parquet field id. An object is either scanned one row group
+ * at a time (scanRead()), or decoded into a *tile*, the in-memory layout by series (tileRead()).
  */
 import {
   type FileRead,
@@ -34,7 +42,10 @@ export interface ScannedColumns {
   readonly outputs?: readonly StoredColumn[];
 }
 
-/** With fewer series, a range of time may well leave out whole row groups. */
+/**
+ * Rows are sorted by series and then by time. With fewer series than this, each is long enough that
+ * a range of time is likely to leave out whole row groups.
+ */
 const FEW_SERIES = 100;
 
 /** Returns the requested times, unless they include all rows of the object. */
@@ -46,7 +57,7 @@ export function timesCutting(
   return range.from! <= resident.minTime && resident.maxTime < range.until! ? undefined : range;
 }
 
-/** Returns what a scan reads to select the row groups of an object. */
+/** Returns the Bloom filters and the summary by which a scan selects an object's row groups. */
 export function selectingParts(filter: Filter, split: ObjectSplit): ObjectParts {
   const series = filter.seriesFilters.length + requestedSeriesFilters(split.rows).length;
   const isNarrowed = series > 0 || timesCutting(filter, split) !== undefined;
@@ -58,8 +69,9 @@ export function selectingParts(filter: Filter, split: ObjectSplit): ObjectParts 
 }
 
 /**
- * Returns the fields that a scan reads from the file. `isLocated` is whether a summary has found
- * its series.
+ * Returns the fields that a scan reads from the file, without those in the column cache.
+ * `isLocated` means that the summary has found the rows of the requested series, so that the
+ * columns of the series filters need not be read.
  */
 export function scannedFields(
   { read, outputs = [] }: ScannedColumns,
@@ -74,11 +86,12 @@ export function scannedFields(
   return fields.filter((id) => !split.cached?.has(id));
 }
 
+/** Returns the fields that identify a series: the dimensions and the measure name. */
 export function keyFields({ dimensions }: CachedObject): readonly number[] {
   return keyColumnsOf(dimensions.map(({ id }) => id)).map((key) => objectColumn(key).fieldId);
 }
 
-/** Returns the fields of the rows in a tile, in which the series have the keys. */
+/** Returns the fields that a tile stores for each row. It stores the keys once for each series. */
 export function tileFields({ columns }: CachedObject, hasVersions: boolean): readonly number[] {
   const measures = columns.map(({ id: columnId, type }) =>
     fieldIdOf({ kind: 'measure', columnId, type }),
@@ -90,7 +103,10 @@ export function tileFields({ columns }: CachedObject, hasVersions: boolean): rea
   ];
 }
 
-/** Returns the parts from which the series of an object are listed, and these fields. */
+/**
+ * Returns the parts needed to list an object's series, plus `fields`. The series come from the
+ * summary if there is one, and otherwise from the key columns.
+ */
 export function seriesParts(object: CachedObject, fields: readonly number[] = []): ObjectParts {
   return object.hasSummary
     ? { summary: [], fields }
@@ -121,6 +137,9 @@ export function fileReadsOf(operator: Subtree): readonly FileRead[] {
   return subqueries.length === 0 ? own : [...subqueries.flatMap(fileReadsOf), ...own];
 }
 
+/**
+ * The reads of windows and ASOF joins. Objects that a join may never reach are marked uncertain.
+ */
 function orderedReads(operator: BySeries): readonly FileRead[] {
   return partitionsIn(operator.input).flatMap(({ input }) => {
     const distant: readonly ObjectSplit[] = distantObjects(operator, input)?.objects ?? [];
@@ -132,7 +151,7 @@ function orderedReads(operator: BySeries): readonly FileRead[] {
   });
 }
 
-/** Like fileReadsOf(), for a scan that is read by series. */
+/** Like fileReadsOf(), for a scan whose objects are decoded into tiles, as those of PromQL are. */
 export function seriesReadsOf({ splits }: Scan): readonly FileRead[] {
   return splits.flatMap((split) =>
     split.kind === 'object' && !isInMemory(split) ? tileRead(split) : overlapReads(split),
@@ -140,8 +159,10 @@ export function seriesReadsOf({ splits }: Scan): readonly FileRead[] {
 }
 
 /**
- * A search for the first rows reads their other columns later, and by time only the nearest
- * objects.
+ * Lists the reads of a scan that returns rows. For ORDER BY … LIMIT (`top`), only the columns of
+ * the filter and the sort key are listed, because the others are read later, for the best rows. If
+ * the sort key is the time, the scan usually ends in the nearest object, so objects that lie
+ * entirely beyond that one are marked uncertain and are not fetched in advance.
  */
 function searchReads({ splits, filter: read, columns, top }: Scan): readonly FileRead[] {
   const objects = splits.flatMap((split) =>
@@ -163,6 +184,7 @@ function searchReads({ splits, filter: read, columns, top }: Scan): readonly Fil
   return [...ranked, ...others];
 }
 
+/** Lists the reads that deduplicate an overlap: sources that may have versions of the same row. */
 function overlapReads(split: Split): readonly FileRead[] {
   if (split.kind !== 'overlap') return [];
   const { objects, scanned = [] } = split;
@@ -179,7 +201,8 @@ function tileRead(split: ObjectSplit, hasVersions = false): FileRead {
 }
 
 /**
- * Columns are not fetched ahead if Bloom filters or the summary may rule out most of their chunks.
+ * Returns the read of an object that is scanned by row groups. Its columns are not fetched in
+ * advance if Bloom filters or the summary may rule out most of the row groups.
  */
 function scanRead(columns: ScannedColumns, split: ObjectSplit): FileRead {
   const parts = selectingParts(columns.read, split);
@@ -190,6 +213,7 @@ function scanRead(columns: ScannedColumns, split: ObjectSplit): FileRead {
   return { object: split.file, parts: { ...parts, fields } };
 }
 
+/** Whether the scan is likely to skip whole row groups, so that fetching all would be wasteful. */
 function skipsGroups({ resident, rows, isNarrowed }: ObjectSplit): boolean {
   if (isNarrowed) return true;
   const { minTime, maxTime, hasSummary = false, series = 0 } = resident;

@@ -1,8 +1,16 @@
 /**
- * The conditions and expressions that operators evaluate, as plain data.
+ * Defines the conditions and expressions that operators evaluate without SQL. They are plain data:
+ * query/plan/ derives them from a statement, and scan/kernel/ evaluates them.
  *
- * The planner has its own names of columns (`C`), and operators use their ids in tiles
- * (KernelColumn). map-columns.ts translates them. Times are nanoseconds since 1970.
+ * A Filter has three parts, which differ in how often they have to be tested:
+ *
+ *     time            a range of time           time >= ago(1h)
+ *     seriesFilters   once for each series      region = 'eu' AND measure_name = 'cpu'
+ *     rowFilters      once for each row         usage > 0.9
+ *
+ * The type parameter `C` is the way in which a column is referred to. The planner uses names, and
+ * operators use ids (KernelColumn). map-columns.ts translates one into the other. Times are
+ * nanoseconds since 1970.
  */
 
 import type { Nanos } from '../base/brand.ts';
@@ -10,6 +18,7 @@ import { noOtherFields } from '../base/fast-paths.ts';
 import { larger, smaller } from '../base/numbers/arithmetic.ts';
 import { ALL_TIMES, type RowBounds, type StoredType } from '../base/types.ts';
 
+/** A column of a table, as operators refer to it. */
 export type KernelColumn =
   | { readonly kind: 'time' }
   | { readonly kind: 'measure_name' }
@@ -37,9 +46,12 @@ export type TextCondition =
   | { readonly kind: 'compare'; readonly operator: KernelComparison; readonly text: string }
   | { readonly kind: 'in'; readonly texts: readonly string[] }
   | { readonly kind: 'like'; readonly pattern: string; readonly escape?: string }
-  /** Whether functions return NULL. Like the others, it is NULL where the column itself is. */
+  /**
+   * Tests whether the filter's `functions` return NULL. Like the other conditions, it is itself
+   * NULL where the column is.
+   */
   | { readonly kind: 'is-null' }
-  /** Searches for a Java pattern that can be matched in linear time. Not for a kernel's series. */
+  /** Searches for a regular expression in Java's syntax that can be matched in linear time. */
   | { readonly kind: 'regexp'; readonly pattern: string };
 
 export interface Equality {
@@ -58,7 +70,7 @@ export function equalityOf(condition: TextCondition): Equality | undefined {
 export type TextFunction =
   | { readonly name: `url_extract_${'protocol' | 'host' | 'path' | 'query' | 'fragment'}` }
   | { readonly name: 'url_extract_parameter' | 'json_extract_scalar'; readonly argument: string }
-  /** The pattern can be matched in linear time, and has the group. */
+  /** The planner ensures that the pattern can be matched in linear time, and has this group. */
   | { readonly name: 'regexp_extract'; readonly pattern: string; readonly group: number }
   /** Equals lower() as far as a comparison with ASCII characters can tell. */
   | { readonly name: 'ascii_lower' };
@@ -101,7 +113,10 @@ export type NumberFunction =
   | 'square'
   | Transcendental;
 
-/** The functions whose last bit may differ between JavaScript and SQL. They have the names of Math. */
+/**
+ * The functions whose last bit may differ between JavaScript and SQL. Each is named like its method
+ * of `Math`.
+ */
 type Transcendental =
   | 'exp'
   | 'log'
@@ -115,7 +130,7 @@ type Transcendental =
   | 'acos'
   | 'atan';
 
-/** `greatest` and `least` fail for NaN. Only these two take integers as well. */
+/** Functions of two doubles. `greatest` and `least` also take integers, and fail for NaN. */
 export type PairFunction = 'greatest' | 'least' | 'atan2' | 'pow';
 
 /**
@@ -131,7 +146,7 @@ export type RowValue<C = KernelColumn> =
       readonly operator: Arithmetic;
       readonly operands: readonly [RowValue<C>, RowValue<C>];
     }
-  /** The double nearest to a bigint, which is computed as such. */
+  /** Evaluates the operand as a bigint, and converts the result to the nearest double. */
   | { readonly kind: 'from-bigint'; readonly operand: RowValue<C> }
   | { readonly kind: 'function'; readonly name: NumberFunction; readonly operand: RowValue<C> }
   | {
@@ -173,11 +188,12 @@ export type RowFilter<C = KernelColumn> =
       readonly functions?: readonly TextFunction[];
     }
   /**
-   * A semi-join: the string is a key of the kernel of another scan. It is false where SQL may have
-   * NULL, so it is never an operand of another filter.
+   * A semi-join, `column IN (SELECT …)`: the string is among the grouping keys that the scan with
+   * the id `scan` produces. It is false where SQL might give NULL, so it is never an operand of
+   * another filter, such as `not`.
    */
   | { readonly kind: 'in-scan'; readonly column: C; readonly scan: number }
-  /** A boolean is true. */
+  /** A boolean measure is true. */
   | { readonly kind: 'flag'; readonly column: C }
   | { readonly kind: 'is-null'; readonly column: Operand<C> }
   | { readonly kind: 'time'; readonly range: TimeRange }
@@ -203,16 +219,17 @@ export function passesAll<C>(filter: Filter<C>): boolean {
   return filter.seriesFilters.length === 0 && isOfSeriesOnly(filter);
 }
 
+/** Returns the `IN (SELECT …)` conditions of a filter. */
 export function semiJoinsOf<C>({ rowFilters }: Filter<C>) {
   return rowFilters.filter((filter) => filter.kind === 'in-scan');
 }
 
-/** Returns the filter that a key column is one of these strings. */
+/** Returns the filter `column IN (texts)`, for a dimension or the measure name. */
 export function isAmong<C>(column: C, texts: readonly string[]): SeriesFilter<C> {
   return { kind: 'text', column, condition: { kind: 'in', texts } };
 }
 
-/** Returns the key column and the values of a filter that lists them. */
+/** The inverse of isAmong(). Returns undefined for any other filter. */
 export function listedBy<C>(filter: SeriesFilter<C>) {
   if (filter.kind !== 'text' || filter.condition.kind !== 'in') return undefined;
   return { column: filter.column, texts: filter.condition.texts };
@@ -248,7 +265,10 @@ function common(
   return earlier?.filter((text) => texts.includes(text)) ?? texts;
 }
 
-/** Returns the bounds on series as filters again, for sources that have further series. */
+/**
+ * Turns the lists of values in `request` back into filters. They are needed for a source such as a
+ * file, which also contains series that were not requested.
+ */
 export function requestedSeriesFilters(request: RowBounds): SeriesFilter[] {
   const { measureNames, dimensions, fromTime: _from, untilTime: _until, ...rest } = request;
   noOtherFields(rest);

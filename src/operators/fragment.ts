@@ -1,6 +1,11 @@
 /**
- * The messages in which fragments and their results travel. A fragment names no database or table,
- * so any process can open its splits and pass it to a thread.
+ * Defines the messages by which one process of a cluster has another run part of a query. Such a
+ * part is a *fragment*: a subtree of operators (operators.ts) that lists all its inputs. It names
+ * no database or table, so any process can run it without planning the query. scan/remote/ sends
+ * and answers these messages.
+ *
+ * *Hot rows* are rows that are not yet in Parquet files. They are kept in *generations*
+ * (memtables), which are *sealed* by writing them to such files.
  */
 
 import type { LogIndex, ShardId } from '../base/brand.ts';

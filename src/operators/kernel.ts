@@ -1,8 +1,14 @@
 /**
- * Describes a kernel: a filter and an aggregation that run together, in one pass over the vectors.
+ * Describes a *kernel*: a filter and a GROUP BY that run together in one pass over the stored
+ * columns, without SQL. A kernel is plain data, and stands for this query:
  *
  *     SELECT keys, aggregates FROM tiles
  *     WHERE time … AND series filters AND row filters GROUP BY keys
+ *
+ * query/plan/ derives kernels from statements, and scan/kernel/ runs them. Both use the functions
+ * here to find out what a kernel needs. A *state* is the unfinished value of an aggregate for one
+ * group, such as the sum and the count behind an average. `C` is the way in which columns are
+ * referred to (filter.ts).
  */
 
 import { noOtherFields } from '../base/fast-paths.ts';
@@ -16,6 +22,7 @@ import {
   type TextFunction,
 } from './filter.ts';
 
+/** One key of the GROUP BY. */
 export type KernelKey<C = KernelColumn> =
   /** `column` is a dimension or measure_name. */
   | { readonly kind: 'series'; readonly column: C }
@@ -25,15 +32,16 @@ export type KernelKey<C = KernelColumn> =
   | {
       readonly kind: 'value';
       readonly column: Operand<C>;
-      /** They are applied to a varchar measure, in order. */
+      /** The key is the result of applying these functions to a varchar measure, in order. */
       readonly functions?: readonly TextFunction[];
     };
 
+/** Returns the keys that are measures or computed values, and so can differ from row to row. */
 export function valueKeysOf<C>({ keys }: Pick<ScanKernel<C>, 'keys'>) {
   return keys.filter((key) => key.kind === 'value');
 }
 
-/** Returns the first key that is a string of each row. */
+/** Returns the first key that is a varchar measure. */
 export function textKeyOf(kernel: Pick<ScanKernel, 'keys'>) {
   return valueKeysOf(kernel).find((key) => keyType(key) === 'varchar');
 }
@@ -76,7 +84,9 @@ export type KernelAggregate<C = KernelColumn> =
       readonly column: Operand<C>;
       readonly at: number | readonly number[];
       /**
-       * Set for one percentile of doubles whose state is never merged (states/listed-values.ts).
+       * Set if the state keeps a list of all values instead of a sketch
+       * (scan/kernel/states/listed-values.ts). That requires a single percentile of doubles, and a
+       * state that is never merged.
        */
       readonly isExact?: true;
     }
@@ -89,7 +99,10 @@ export type KernelAggregate<C = KernelColumn> =
   | {
       readonly kind: 'distinct-texts';
       readonly column: C;
-      /** Set if no two of the states that are merged have the same string. They are then counts. */
+      /**
+       * Set if no string occurs in two of the states that are merged. Each state can then be a
+       * count, and merging adds them up.
+       */
       readonly isDisjoint?: true;
     };
 
@@ -100,13 +113,14 @@ export interface Aggregation<C = KernelColumn> {
 
 export interface ScanKernel<C = KernelColumn> extends Filter<C>, Aggregation<C> {}
 
-/** The widths of the bins that a kernel can group by. */
+/** The narrowest and the widest time bins that a kernel can group by. */
 export const BIN_NANOS_MIN = 1_000_000n;
 export const BIN_NANOS_MAX = 1n << 52n;
 
-/** Maximum number of distinct values per slot that are counted exactly. */
+/** The distinct values that the state of one group keeps exactly, before it approximates. */
 export const VALUES_EXACT_MAX = 1024;
 
+/** Returns the type in which DuckDB receives the column. Times are bigints of nanoseconds. */
 export function columnTypeOf(column: Operand): ColumnType {
   if (column.kind === 'time') return 'bigint';
   if (column.kind !== 'measure' && column.kind !== 'computed') return 'varchar';
@@ -143,7 +157,10 @@ export function arrivalIn(aggregates: readonly KernelAggregate[]): KernelColumn 
   return undefined;
 }
 
-/** Returns whether the kernel reads at most the first or last row of each slice. */
+/**
+ * Whether the kernel reads at most the first or last row of each slice (a run of rows of one
+ * series), so that its cost does not depend on the number of rows.
+ */
 export function readsEdgesOnly({ keys, aggregates, rowFilters }: ScanKernel): boolean {
   return (
     rowFilters.length === 0 &&
@@ -158,12 +175,18 @@ function isOfSeries(aggregate: KernelAggregate): boolean {
   return aggregate.column.kind !== 'measure' && aggregate.column.kind !== 'computed';
 }
 
-/** Whether the kernel needs the rows of each series in order of time, as only tiles have them. */
+/**
+ * Whether the kernel needs the rows of each series in order of time. Objects must then be decoded
+ * into tiles, instead of being scanned one row group at a time.
+ */
 export function readsBySeries({ aggregates }: ScanKernel): boolean {
   return aggregates.some(({ kind }) => kind === 'time-series');
 }
 
-/** Whether results are read from rows, and so must be taken before the next row group is. */
+/**
+ * Whether the states refer to the first or last row of a group instead of holding its value. In a
+ * file, the value must then be copied before the next row group is read.
+ */
 export function refersToRows({ aggregates }: ScanKernel): boolean {
   return aggregates.some(({ kind }) => kind === 'first' || kind === 'last');
 }
@@ -173,14 +196,18 @@ export function refersToRows({ aggregates }: ScanKernel): boolean {
  * of the rows, so that several threads or processes can share the work.
  */
 export function isDivisible(kernel: ScanKernel): boolean {
-  // Keys, filters and aggregate states depend only on the current row.
+  // Keys, filters and aggregate states depend only on the current row, except for semi-joins. Every
+  // field is named here, so that adding one fails to compile until it has been considered.
   const { keys: _keys, aggregates: _aggregates, ...filters } = kernel;
   const { time: _time, seriesFilters: _series, rowFilters: _rows, ...rest } = filters;
   noOtherFields(rest);
   return semiJoinsOf(kernel).length === 0;
 }
 
-/** Returns whether each bin that the kernel groups by consists of whole spans of that length. */
+/**
+ * Whether each time bin of the kernel consists of whole spans of this length. Only then can it use
+ * a summary, which has precomputed aggregates for each span.
+ */
 export function dividesBins(spanNanos: bigint, { keys }: ScanKernel): boolean {
   return spanNanos > 0n && keys.every((key) => key.kind !== 'bin' || key.nanos % spanNanos === 0n);
 }

@@ -1,9 +1,12 @@
 /**
- * Maps or counts the columns that a kernel references. In filters and kernels, these are
- * the non-computed values of the properties `column`, `x` and `arrival`.
+ * Visits the column references in a kernel (a filter with a GROUP BY, see kernel.ts). The planner
+ * uses this to replace the names of columns with their ids, and to count columns and string
+ * operations for its cost estimates.
  *
- * Filters and computed values are walked by reflection. That is slow, so the keys and aggregates,
- * which every small statement has, are read directly.
+ * A column reference is the value of a property named `column`, `x` or `arrival`, unless that value
+ * is a computed expression, which is searched in turn. Filters and expressions are walked
+ * generically, by these property names. That is slow, so the keys and aggregates, which even the
+ * smallest statements have, are handled by explicit code.
  */
 
 import { sumOf } from '../base/numbers/arithmetic.ts';
@@ -12,6 +15,7 @@ import type { KernelAggregate, ScanKernel } from './kernel.ts';
 
 const OF_COLUMNS: ReadonlySet<string> = new Set(['column', 'x']);
 
+/** Returns a copy of the kernel in which `map` has replaced each column reference. */
 export function mapColumns<A, B>(kernel: ScanKernel<A>, map: (column: A) => B): ScanKernel<B> {
   const { keys, aggregates, time, seriesFilters, rowFilters } = kernel;
   const within = (node: unknown) => mapped(node, '', map as (column: unknown) => unknown);
@@ -44,7 +48,10 @@ export function mapFilter<A, B>(filter: Filter<A>, map: (column: A) => B): Filte
   return { time, seriesFilters, rowFilters };
 }
 
-/** Returns how many columns are read for each row, counted as often as they are used. */
+/**
+ * Counts the column references in keys and aggregates (`aggregated`) and in row filters
+ * (`filtered`). A column that is used twice counts twice.
+ */
 export function columnsRead<C>({
   keys,
   aggregates,
@@ -58,14 +65,14 @@ export function columnsRead<C>({
   return { aggregated, filtered: sumOf(rowFilters, columnsIn) };
 }
 
-/** Counts the filters and keys that parse or search the strings of rows. */
+/** Counts the regular expressions and string functions that a kernel applies to measures. */
 export function textsParsedBy<C>({ keys, aggregates, rowFilters }: ScanKernel<C>): number {
   let count = sumOfOperands(aggregates, (column) => (isComputed(column) ? textsParsed(column) : 0));
   for (const key of keys) if (key.kind === 'value') count += textsParsed(key);
   return count + sumOf(rowFilters, textsParsed);
 }
 
-/** Counts the filters and keys within a part of a kernel that parse or search strings. */
+/** Counts the regular expressions and chains of string functions in any part of a kernel. */
 export function textsParsed(node: unknown): number {
   if (typeof node !== 'object' || node === null) return 0;
   if ('functions' in node || ('kind' in node && node.kind === 'regexp')) return 1;
@@ -98,7 +105,10 @@ function columnsIn(node: unknown): number {
   return count;
 }
 
-/** Returns a mapped copy of the kernel property `name`. String conditions reference no columns. */
+/**
+ * Returns a deep copy of `node` with its columns replaced. `name` is the property in which `node`
+ * was found. A `condition` on strings has only constants, and is not searched.
+ */
 function mapped(node: unknown, name: string, map: (column: unknown) => unknown): unknown {
   if (typeof node !== 'object' || node === null || name === 'condition') return node;
   if (Array.isArray(node)) return node.map((each) => mapped(each, name, map));

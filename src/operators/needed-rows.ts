@@ -1,4 +1,16 @@
-/** Decides whether a kernel gives the same result from the last rows or from an index. Pure. */
+/**
+ * Recognizes the kernels (a filter with a GROUP BY, see kernel.ts) that do not need every row. The
+ * planner can then answer them from something smaller than the Parquet objects:
+ *
+ *     function            the kernel needs only…            example
+ *     needsLastRowsOnly   the newest row of each series     max_by(cpu, time) GROUP BY host
+ *     isMetadataOnly      each object's size and times      count(*), max(time)
+ *     keysOnly            the list of series                count(DISTINCT host)
+ *
+ * The *tile index* is the in-memory metadata of all objects, and has their sizes and times.
+ * `request` has the times and series by which the scan is pruned. Each call of noOtherFields()
+ * makes a new field fail to compile until someone has decided whether the shortcut is still valid.
+ */
 
 import { noOtherFields } from '../base/fast-paths.ts';
 import type { RowBounds } from '../base/types.ts';
@@ -6,7 +18,10 @@ import type { TileObject } from '../tiles/api.ts';
 import type { Filter, KernelColumn, TimeRange } from './filter.ts';
 import type { KernelAggregate, ScanKernel } from './kernel.ts';
 
-/** Whether a series has no row that passes the filters, unless its last requested row does. */
+/**
+ * Whether the filter passes the last requested row of a series whenever it passes any of its rows.
+ * A condition on a measure, or an upper bound on the time, could pass only earlier ones.
+ */
 export function keepsLastRows<C>(filters: Filter<C>): boolean {
   const { time, rowFilters, seriesFilters: _series, ...rest } = filters;
   noOtherFields(rest);
@@ -15,7 +30,10 @@ export function keepsLastRows<C>(filters: Filter<C>): boolean {
   return rowFilters.length === 0 && until === undefined;
 }
 
-/** Whether the kernel needs only last rows. It declines those that the tile index can answer. */
+/**
+ * Whether the last row of each series gives the same result as all rows. It is false if the tile
+ * index alone has the result, as for max(time) of a whole table.
+ */
 export function needsLastRowsOnly(kernel: ScanKernel, request: RowBounds): boolean {
   const { keys, aggregates, time, seriesFilters, rowFilters, ...rest } = kernel;
   noOtherFields(rest);
@@ -30,7 +48,8 @@ export function needsLastRowsOnly(kernel: ScanKernel, request: RowBounds): boole
 
 function isOfLastRow(aggregate: KernelAggregate): boolean {
   if (aggregate.kind === 'last') {
-    // Appended rows of one time are stored in different series, so each of them is a last row.
+    // `arrival` does not matter: an append-only table stores rows with equal times in different
+    // series, so each of them is a last row.
     const { kind: _kind, column: _column, arrival: _arrival, ...rest } = aggregate;
     noOtherFields(rest);
     return true;
@@ -53,7 +72,10 @@ export function coversObject(
   return fromTime <= minTime && from <= minTime && maxTime < untilTime && maxTime < until;
 }
 
-/** Whether the tile index has all that the kernel needs of the objects that it covers fully. */
+/**
+ * Whether the kernel is an ungrouped count(*), min(time) or max(time) that filters by time at most.
+ * The tile index has these values for each object that coversObject() accepts.
+ */
 export function isMetadataOnly(kernel: ScanKernel, request: RowBounds): boolean {
   // coversObject() decides about the times.
   const { keys, aggregates, seriesFilters, rowFilters, time: _time, ...rest } = kernel;
@@ -73,7 +95,10 @@ function isInIndex(aggregate: KernelAggregate): boolean {
   return column.kind === 'time';
 }
 
-/** Returns the columns whose values are all that the kernel takes from a row, if there are such. */
+/**
+ * If the kernel only groups by dimensions or the measure name, or counts their distinct values,
+ * returns these columns. Returns undefined for any other kernel.
+ */
 export function keysOnly(kernel: ScanKernel): readonly KernelColumn[] | undefined {
   const { keys, aggregates, rowFilters, seriesFilters: _, time: _time, ...rest } = kernel;
   noOtherFields(rest);

@@ -1,8 +1,15 @@
 /**
- * Merges groups in partitions. Their blocks pass through the statement's process, which does not
- * decode them, so no fragment depends on another process and each can be repeated anywhere. Pure.
+ * Implements the shuffle of a distributed GROUP BY whose groups are too many for one process to
+ * merge. query/execute/service/run-exchanges.ts calls it between the two stages:
  *
- *     subplans ─► blocks by the hash of their keys ─► a subplan for each share ─► few rows
+ * 1. *Subplans* (SQL that other processes run on some of the rows) return partial groups in encoded
+ *    blocks. Each block belongs to one *partition*, by the hash of the grouping keys.
+ * 2. A *merging exchange* sends each partition to a further subplan, which finishes those groups
+ *    and returns only what the rest of the query needs of them.
+ *
+ * An *exchange* is the operator that has its fragments run by other threads or processes. The
+ * blocks pass through the statement's own process, which does not decode them. No fragment
+ * therefore depends on another process, and each can be retried anywhere.
  */
 
 import { assertDefined } from '../base/assert.ts';
@@ -24,7 +31,11 @@ export function exchangesBelow({ merging, fragments }: Exchange): readonly Excha
   return merging ? exchangesIn(scanOf(fragments[0]!)) : [];
 }
 
-/** Returns what a merging exchange runs, given the results of those below it. */
+/**
+ * Returns the exchange of the second stage, given the `results` of the first. It has one copy of
+ * the merging subplan for each process, with the blocks of that process's partitions. Each process
+ * needs `bytesMin` of blocks to be worthwhile. With less in total, a local thread merges them.
+ */
 export function overPartitions(exchange: Exchange, results: readonly FragmentResult[]): Exchange {
   const { readers, bytesMin } = assertDefined(exchange.merging, 'partitions');
   const all = results.flatMap(({ blocks }) => blocks);

@@ -1,4 +1,9 @@
-/** Finds the conditions that the Bloom filter of a row group can rule out. Pure. */
+/**
+ * Finds the row filters that require a measure to have one of a few values, such as `trace_id IN
+ * ('a', 'b')`. A scan (scan/read/object-scan.ts) looks these values up in the Bloom filters of a
+ * Parquet file, and skips the row groups that have none of them. The planner uses the same test to
+ * predict that.
+ */
 import { equalityOf, type KernelColumn, type RowFilter } from './filter.ts';
 
 /** A row passes only if the measure has one of these values, which are encoded as in Parquet. */
@@ -10,6 +15,7 @@ export interface RequiredValues {
 /** With more values, most row groups would have a false positive. */
 const VALUES_MAX = 256;
 
+/** Returns undefined unless the filter is an `=`, IN or OR of these on one string or bigint. */
 export function requiredValues(filter: RowFilter): RequiredValues | undefined {
   if (filter.kind === 'or') return unionOf(filter.operands);
   if (filter.kind !== 'text' && filter.kind !== 'compare') return undefined;

@@ -1,5 +1,6 @@
 /**
- * Says why a statement or fragment failed. All code that reads or processes rows throws this error.
+ * Defines the error that is thrown when a statement, or a part of it in another thread or process,
+ * fails while it reads or processes rows. Its `kind` says why.
  */
 export type RunFailureKind = 'user' | 'out-of-memory' | 'out-of-disk' | 'cancelled' | 'internal';
 

@@ -1,4 +1,18 @@
-/** Lists the columns that operators read of each object. Pure. */
+/**
+ * Works out which columns a scan has to read from an object (a Parquet file of sealed rows).
+ *
+ * The main use is the *column cache* (scan/cache/column-cache.ts), which keeps single columns of
+ * objects in memory. The planner, or a process that runs part of a query for another, builds a
+ * ColumnRequest for each object, to look its columns up in that cache or to have them loaded.
+ *
+ * The columns are those that the scan's filter or kernel (a filter with a GROUP BY) refers to, plus
+ * those that it returns. Only the time column can differ between objects:
+ *
+ *     SELECT avg(cpu) … WHERE host = 'a' AND time >= '10:00'
+ *
+ *     an object from 09:30 to 10:30    cpu, host, time
+ *     an object from 10:30 to 11:30    cpu, host, if the time only prunes the scan (`rows` below)
+ */
 import type { RowBounds } from '../base/types.ts';
 import type { StoredFile } from '../magnetic/api.ts';
 import type { TileObject } from '../tiles/api.ts';
@@ -16,7 +30,10 @@ export interface ColumnSource
   readonly maxTime: bigint;
 }
 
-/** Describes an object in a process that has no tile index. */
+/**
+ * Rebuilds a ColumnSource from the description that another process has sent. The receiver may have
+ * no tile index, the metadata from which the planner takes these facts.
+ */
 export function columnSourceOf({ file, resident }: DecodableObject): ColumnSource {
   const { rows, minTime, maxTime } = resident;
   const dimensions = resident.dimensions.map(({ id }) => id);
@@ -27,7 +44,7 @@ export function columnSourceOf({ file, resident }: DecodableObject): ColumnSourc
   return { ...file, rows, minTime, maxTime, dimensions, columns, largeColumns };
 }
 
-/** Some columns of an object. It need not have them all. */
+/** The columns that a scan needs of one object. The object may lack some of them. */
 export interface ColumnRequest {
   readonly object: ColumnSource;
   readonly columns: readonly KernelColumn[];
@@ -35,10 +52,18 @@ export interface ColumnRequest {
 
 const TIME = { kind: 'time' } as const;
 
-/** Parts of a kernel with these kinds read the time without naming it as a column. */
+/** The `kind`s of the filters, keys and aggregates that use the time column implicitly. */
 const OF_TIME: ReadonlySet<unknown> = new Set(['time', 'bin', 'first', 'last']);
 
-/** `outputs` are read in addition to the columns of the kernel or the filters. */
+/**
+ * Returns a function that lists the columns which a scan needs of a given object. `read` is the
+ * scan's kernel or filter, `rows` has the times and series by which it is pruned, and `outputs` are
+ * further columns that it returns.
+ *
+ * The time is added if `read` has a range of time of its own, if `rows` covers only part of the
+ * object's times, or if the object `hasLateRows`. Those are rows that were written after it, and
+ * may replace its rows with the same series and time.
+ */
 export function columnRequest(
   read: ScanKernel | Filter,
   rows: RowBounds,
@@ -54,7 +79,10 @@ export function columnRequest(
   };
 }
 
-/** Returns each column once. The range of time of the filter does not count as reading the time. */
+/**
+ * Returns `outputs` and the columns that `read` uses, each once. The range `read.time` does not
+ * count as a use of the time column, because the caller decides that for each object.
+ */
 export function columnsOf<Output extends StoredColumn>(
   read: ScanKernel | Filter,
   outputs: readonly Output[],
@@ -69,6 +97,7 @@ export function columnsOf<Output extends StoredColumn>(
   return [...byId.values()];
 }
 
+/** Searches a kernel or a filter, at any depth, for a part that uses the time. */
 function mentionsTime(node: unknown): boolean {
   if (typeof node !== 'object' || node === null) return false;
   return ('kind' in node && OF_TIME.has(node.kind)) || Object.values(node).some(mentionsTime);

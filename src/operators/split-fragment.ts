@@ -1,12 +1,17 @@
 /**
- * Splits a fragment with open sources into fragments of similar size, so that several local threads
- * can read them. Pure.
+ * Divides the work of one scan or aggregate among the threads of this process. The planner
+ * (query/physical/) calls it, and so does a process that runs part of a query for another.
+ *
+ * A *fragment* is such an operator with its inputs, the *splits*. The result is several copies of
+ * the fragment, each with some of the splits and about the same estimated work. Work is measured in
+ * *cells*, the values that are read (costs.ts).
  *
  *     tiles       ├─────── a ───────┼ b ┼─── c ───┤      objects     · · · ·
  *     fragments   ├── 1 ──┼── 2 ──┼─── 3 ──┼── 4 ──┼ ·  ·  ·  ·
  *
- * Tiles are cut where necessary; other sources stay whole. The fragments keep the source order, so
- * the first source wins ties between equal timestamps, as in a single-threaded read.
+ * Tiles (rows in memory) are cut where necessary; other splits stay whole. The fragments keep the
+ * order of the splits, so the first split wins ties between equal timestamps, as it does in a
+ * single-threaded read.
  */
 
 import { cutSnapshot } from '../memory/api.ts';
@@ -23,6 +28,7 @@ export function splitFragment<F extends Fragment>(
 ): readonly F[] {
   if (threads < 2) return [fragment];
   const { splits, filter, top } = scanOf(fragment);
+  // For the estimate, finding the first rows by a column counts as computing its maximum.
   const ranked = top ? [{ kind: 'max', column: top.column } as const] : [];
   const read =
     fragment.kind === 'aggregate'
@@ -31,6 +37,7 @@ export function splitFragment<F extends Fragment>(
   const sizes = splits.map((split) => kernelCells(read, [split]));
   const cells = kernelCells(read, splits);
   if (cells < 2 * parallelCellsMin) return [fragment];
+  // Large scans get several fragments for each thread, so that other statements can run in between.
   const rounds = Math.ceil(cells / fragmentCellsMax / threads);
   const count = Math.min(Math.floor(cells / parallelCellsMin), rounds * threads);
   const builder = new ShareBuilder({ count, cells: cells / count });
@@ -38,12 +45,13 @@ export function splitFragment<F extends Fragment>(
   return builder.shares.map(({ sources }) => withSplits(fragment, sources));
 }
 
+/** The splits of one resulting fragment, and their estimated work. */
 interface Share {
   readonly sources: Split[];
   cells: number;
 }
 
-/** Fills the shares in order. The last one takes the remainder. */
+/** Fills `count` shares with about `cells` each, one after the other. The last takes the rest. */
 class ShareBuilder {
   readonly shares: Share[] = [];
   readonly #count: number;
@@ -56,6 +64,8 @@ class ShareBuilder {
 
   add(source: Split, cells: number): void {
     const isCut = source.kind === 'tile';
+    // The current share is continued if it has room for half of this split, or if half of the share
+    // is still free. For a tile, which can be cut to fit, an eighth is enough.
     const share = this.#next(Math.min(cells / 2, this.#cells / (isCut ? 8 : 2)));
     const capacity = this.#capacityOf(share);
     if (isCut && cells > capacity) {

@@ -1,6 +1,14 @@
 /**
- * Describes what a scan reads. Splits that may hold versions of the same row form one overlap, and
- * are merged by version. All others can be read anywhere and in any order.
+ * Defines the *splits*, the inputs of a scan. A split is plain data, so that another thread can
+ * open it. The planner makes them (query/physical/scan-splits.ts), and scan/execute/ reads them.
+ *
+ *     tile         rows in this process's memory: recent (hot) rows, or a decoded object
+ *     object       a Parquet file of sealed rows
+ *     overlap      tiles and objects that may hold versions of the same row
+ *     generation   hot rows that another member of the cluster holds
+ *
+ * The parts of an overlap must be read together, so that only the newest version of each row is
+ * kept. Apart from that, splits can be read by any thread and in any order.
  */
 
 import type { GenerationId, LogIndex, ShardId, TableId } from '../base/brand.ts';
@@ -9,7 +17,7 @@ import type { SnapshotDescriptor, SnapshotStatistics, TileImage } from '../memor
 import type { ColumnsInCache, DecodableObject } from './cached-object.ts';
 export type Split = TileSplit | ObjectSplit | OverlapSplit | GenerationSplit;
 
-/** Which of how many parts a thread takes. */
+/** One of several equal parts of some work: number `nth`, counted from 0, out of `of`. */
 export interface Share {
   readonly nth: number;
   readonly of: number;
@@ -25,32 +33,42 @@ export function sharesOf(threads: number): readonly Share[] {
 export interface TileSplit {
   readonly kind: 'tile';
   readonly tile: SnapshotDescriptor;
-  /** The ordinal among all splits of the scan. It breaks ties between equal timestamps. */
+  /** The position among all splits of the scan. It breaks ties between equal timestamps. */
   readonly place: number;
   /** Present if the rows are sent to another process: the ids of the measures to include. */
   readonly sent?: readonly number[];
-  /** The rows of a subplan on their way to another process, in which `tile` is not valid. */
+  /** A copy of the rows while the split travels to another process, where `tile` is not valid. */
   readonly image?: TileImage;
 }
 
-/** The object's path is valid only in the process that planned the statement. */
+/** A Parquet file. The path in `resident` is valid only in the process that planned the scan. */
 export interface ObjectSplit extends DecodableObject {
   readonly kind: 'object';
   readonly place: number;
   /** The requested rows. */
   readonly rows: RowBounds;
-  /** Whether all rows are requested, so that the object's summary can stand in for them. */
+  /**
+   * Set if the object's summary (its precomputed aggregates) may be read instead of its rows, which
+   * requires that all its times are requested.
+   */
   readonly usesSummary?: boolean;
-  /** The cache of its own in which the process that runs its fragment looks for it. */
+  /**
+   * The cache in which the process that receives this split looks for the object: its object cache
+   * (`series`) or its column cache (`columns`).
+   */
   readonly cache?: 'series' | 'columns' | undefined;
   /** Whether the scan's filter leaves out whole row groups, so that no column is fetched ahead. */
   readonly isNarrowed?: boolean;
   /** The requested rows, if they are in memory. */
   readonly tile?: SnapshotDescriptor;
-  /** Its columns in this process's cache, and whether the scan needs no others. Neither is sent. */
+  /** The object's columns in this process's column cache. They are not sent to other processes. */
   readonly cached?: ColumnsInCache;
+  /** Whether `cached` has all columns that the scan needs. It is not sent either. */
   readonly isCached?: boolean;
-  /** Only for cached columns: late rows, whose versions in the object a scan skips. */
+  /**
+   * Rows that were written after the object. The scan skips the object's rows with the same series
+   * and time, and an overlap deduplicates those. Present only if the columns are cached.
+   */
   readonly late?: readonly SnapshotDescriptor[];
   /** Present if several threads divide its row groups: which of how many pieces this one is. */
   readonly piece?: Share;
@@ -60,7 +78,10 @@ export interface ObjectSplit extends DecodableObject {
 export interface OverlapSplit {
   readonly kind: 'overlap';
   readonly objects: readonly ObjectSplit[];
-  /** Objects that are splits of their own. Only the rows that their scans skip belong here. */
+  /**
+   * Objects that are scanned as separate splits, with `late` set. Only the rows that those scans
+   * skip belong to this overlap.
+   */
   readonly scanned?: readonly ObjectSplit[] | undefined;
   readonly tiles: readonly TileSplit[];
 }
@@ -79,7 +100,10 @@ export interface GenerationSplit {
    * generation has rows there, it sends raw rows instead of groups.
    */
   readonly overlaps: readonly TimeSpan[];
-  /** If present, the table's statements that had not committed at this position are left out. */
+  /**
+   * If present, rows are left out if the statement that wrote them to this table had not committed
+   * at this position of the metadata log.
+   */
   readonly asOf?: { readonly table: TableId; readonly position: LogIndex };
 }
 

@@ -1,7 +1,15 @@
 /**
- * The figures by which the planner chooses among operators. None of them changes a result. They
- * were measured with `npm run bench` on two cores, and a cell is the unit of work: one value that a
- * kernel reads from memory, in about 2.5 ns.
+ * The tuning constants of the query planner (query/physical/): the sizes at which it prefers one
+ * plan to another, and the costs that its estimates assume. None of them changes a result. They
+ * were measured with `npm run bench` on two cores.
+ *
+ *     cell       the unit of work: one value that a kernel reads from memory, in about 2.5 ns
+ *     kernel     a filter and a GROUP BY that run in one pass, without SQL (DuckDB)
+ *     object     a Parquet file of sealed rows; its *summary* has precomputed aggregates
+ *     fragment   a part of a query that another thread or process runs, below an *exchange*
+ *     subplan    a fragment that runs SQL or PromQL
+ *     state      the unfinished value of an aggregate for one group
+ *     ordinal    a number that stands for a string within one thread
  */
 
 const MIB = 1024 * 1024;
@@ -15,7 +23,10 @@ export const THRESHOLDS = {
    * worker takes a fifth of that on an idle machine, and several times as long on a busy one.
    */
   inPlaceCellsMax: 400_000,
-  /** The same if the estimate was wrong: 5 ms, with yields. */
+  /**
+   * The limit on all cells of a statement that is expected to read only its newest or oldest time
+   * bins, in case it has to read everything after all: 5 ms, with yields to the event loop.
+   */
   inPlaceGuessedCellsMax: 2_000_000,
   /**
    * Bytes of strings that filters may read in the main thread, if all have the maximum length:
@@ -24,12 +35,12 @@ export const THRESHOLDS = {
   inPlaceFilterBytesMax: 8 * MIB,
   /** Result cells that may be formatted in the main thread: about a millisecond. */
   inPlaceResultCellsMax: 10_000,
-  /** Rows for which SQL uses all cores: tens of milliseconds. Starting its threads takes one. */
+  /** Rows from which SQL uses all cores. They take tens of ms, and starting the threads one. */
   largeSqlRowsMin: 300_000,
 
   // Exchanges.
 
-  /** Cells for which a second thread pays: 3 ms, against half a millisecond to merge its groups. */
+  /** Cells that justify a further thread: 3 ms, against half a millisecond to merge its groups. */
   parallelCellsMin: 1_500_000,
   /**
    * Cells of one fragment. Threads switch statements between fragments, so this bounds how long
@@ -41,7 +52,10 @@ export const THRESHOLDS = {
   sharedRowsMin: 250_000,
   /** Merging one column of a group takes as long as reading this many cells. */
   mergedCells: 20,
-  /** Each fragment that scans files queues for a worker like a statement, in a bounded queue. */
+  /**
+   * The fragments that scan the files of one scan. Each takes a place in the bounded queue in which
+   * statements wait for a worker.
+   */
   scanningFragmentsMax: 16,
   /** With this many objects for each thread, none has to be cut for the shares to be even. */
   wholeObjectsMin: 4,
@@ -50,21 +64,36 @@ export const THRESHOLDS = {
    * the requester can run a small statement entirely in its main thread.
    */
   groupedCellsMin: 25_000,
-  /** Summaries go to other processes if their objects have the values of this many fragments. */
+  /**
+   * Other processes read the summaries of a scan only if its objects have this many times the cells
+   * of an ordinary fragment.
+   */
   summedFragmentsMin: 4,
-  /** Rows of a table that is sent along with every subplan. */
+  /** The rows of a joined table that is small enough for every subplan to read it whole. */
   broadcastRowsMax: 100_000,
-  /** Samples of a selector that may wait for later objects. Beyond this, their keys are read ahead. */
+  /**
+   * The samples that a PromQL selector may buffer because later objects might continue their
+   * series. Beyond this, it reads the series keys of those objects in advance to find out.
+   */
   waitingSampleBytesMax: 4 * 1024 * 1024,
   /** Cells of uncached objects from which a PromQL aggregation uses several threads: 300 ms. */
   dividedCellsMin: 10_000_000,
-  /** Each of them reads all keys, in the time of about half this share of the rows. */
+  /**
+   * The smallest share of the objects' rows that such an aggregation must request. Every thread
+   * reads all series keys, which takes as long as reading about half this share of the rows.
+   */
   dividedShareMin: 1 / 16,
-  /** With fewer rows for each group, merging states takes a tenth as long as computing them. */
+  /**
+   * With fewer rows in each group, merging the states takes over a tenth of the time of computing
+   * them, and subplans are considered instead of a kernel.
+   */
   mergedGroupRowsMin: 100,
-  /** Groups that are worth merging in another process: 100,000, or three times its round trip. */
+  /**
+   * The encoded groups that justify a further process for merging them: about 100,000 groups, which
+   * take three times as long as the round trip.
+   */
   mergedBytesMin: 2 * MIB,
-  /** An integer of this size is taken for an identifier, which a search finds in few rows. */
+  /** In `column = n`, a number from this size is assumed to be an id, which few rows have. */
   identifierMin: 100_000,
 
   // Aggregates, instead of SQL.
@@ -73,7 +102,7 @@ export const THRESHOLDS = {
   kernelStatesMax: 4 * MIB,
   /** If more than this share of the rows has a key of its own, SQL groups them faster. */
   rareShareMax: 1 / 16,
-  /** Groups of this size are merged in the time that SQL needs to start. */
+  /** A fragment's groups may always take this much. Merging them takes as long as starting SQL. */
   groupBytesMin: 2 * MIB,
   /** Cells up to which SQL computes percentiles and distinct counts: a few hundred megabytes. */
   sqlValuesMax: 20_000_000,
@@ -81,11 +110,17 @@ export const THRESHOLDS = {
   manyTextsMin: 8192,
   /** Strings are nearly unique if they have fewer rows than this on average. */
   rowsPerTextMin: 4,
-  /** The same as a share of the rows of one object, which has only some of their repeats. */
+  /**
+   * They are also nearly unique if more than this share of an object's values are distinct. It is
+   * stricter, because one object has only some of the repeats of a string.
+   */
   uniqueShareMin: 0.9,
   /** Memory of an aggregate of many strings, if its worker's share is not smaller. */
   kernelTextBytesMax: 2048 * MIB,
-  /** With fewer groups or more rows in each, sketches on several threads beat exact percentiles. */
+  /**
+   * Percentiles are computed from lists of all values only with at least this many groups, of at
+   * most this many rows. Otherwise sketches on several threads are faster.
+   */
   exactGroupsMin: 24,
   exactRowsPerGroupMax: 65_536,
 
@@ -95,9 +130,12 @@ export const THRESHOLDS = {
   directSortRowsMax: 10_000,
   /** The rows that one thread fetches from objects for a search. With more, SQL reads them. */
   foundBytesMax: 8 * MIB,
-  /** The memory of ordered operators for decoded objects, and the same for one partition. */
+  /** The memory of windows and ASOF joins for decoded objects, and again for one partition. */
   orderedBytesMax: 1024 * MIB,
-  /** They take partitions until they have this many rows, whose columns fit the processor's cache. */
+  /**
+   * Windows and ASOF joins add partitions to a batch until it has this many rows, whose columns fit
+   * the CPU cache.
+   */
   orderedBatchRows: 16_384,
 
   // The way in which an object is read.
@@ -114,7 +152,10 @@ export const THRESHOLDS = {
   handedTextShareMax: 1 / 5,
   /** Visiting a series of a cached object takes as long as reading this many rows from its file. */
   seriesFileRows: 16,
-  /** With less of an object's time range, searching each series beats testing all times. */
+  /**
+   * If a scan requests a smaller share of an object's time range, the object is cached by series
+   * instead of by columns: a binary search in each series then beats testing the time of each row.
+   */
   columnShareMin: 1 / 8,
   /** Rows that a kernel decodes instead of leaving them to SQL, which takes 10 ms to start. */
   extractedRowsMax: 100_000,
@@ -129,11 +170,14 @@ export const THRESHOLDS = {
 
   /** Series of a local object from which lookups in its index beat the query workers. */
   manySeriesMin: 5000,
-  /** The largest share of a large object's series that is looked up instead of scanned. */
+  /**
+   * The largest share of a large object's series that is looked up instead of scanned. It also
+   * limits the late rows of an object that is scanned in the column cache (late-objects.ts).
+   */
   lookupShareMax: 1 / 8,
-  /** So few keys of a lookup table cost less than finding them. */
+  /** Up to this many keys of a small joined table are always used to prune the large table. */
   joinKeysMin: 100,
-  /** Each such key is searched in each object, which takes as long as joining this many rows. */
+  /** Pruning by one such key, in every object, takes as long as joining this many rows. */
   rowsPerJoinKey: 1000,
 };
 
@@ -143,7 +187,7 @@ export type Thresholds = Readonly<typeof THRESHOLDS>;
 export const COSTS = {
   /** The cells that decoding one value from a file takes. */
   decodedCells: 10,
-  /** The cells that visiting a slice takes, without its rows. */
+  /** The cells that visiting a slice (a run of rows of one series) takes, without its rows. */
   sliceCells: 64,
   /** Testing and rejecting a row. Further conditions test only the rows that passed the first. */
   filterCells: 2,
@@ -151,7 +195,7 @@ export const COSTS = {
   parsingCells: 16,
   /** A window or an ASOF join for one row. */
   orderedRowCells: 8,
-  /** Merging one column of a cell of a summary. */
+  /** The cells that merging one column of one entry of a summary takes. */
   summedCells: 10,
   /** Merging this many bytes of groups takes as long as SQL needs for a row. */
   groupBytesPerRow: 8,
@@ -171,7 +215,7 @@ export const COSTS = {
   orderedCellBytes: 11,
   /** A decoded value of a subplan, with room for an interval that is larger than estimated. */
   subplanCellBytes: 16,
-  /** Memory never makes a subplan smaller than this. */
+  /** A subplan may have this many cells, however little memory there is. */
   subplanCellsMin: 10_000,
   /** The memory that SQL needs for each value that it keeps, including growth and merging. */
   sqlValueBytes: 32,
@@ -186,12 +230,18 @@ export const COSTS = {
 
   /** The fewest rows that the series of an object have on average, unless they are counted. */
   rowsPerSeries: 1000,
-  /** The distinct values of a measure that is a key. */
+  /** The distinct values that are assumed for a measure in a GROUP BY. */
   keyValues: 16,
-  /** The groups of a dimension with unlisted values, and the share of series with one value. */
+  /**
+   * For a dimension whose values the tile index does not list: how many there are assumed to be,
+   * and the share of the series that one requested value is assumed to select.
+   */
   unlistedGroups: 64,
   unlistedValueShare: 1 / 16,
-  /** Cells of summaries that have the same series or the same span, in objects of some hours. */
+  /**
+   * The entries of summaries that fall into one group, if a query groups by series or by time but
+   * not by both. It is typical of objects that cover a few hours.
+   */
   summedCellsPerGroup: 8,
   /** The span of a summary that does not record its own. */
   summarySpanNanos: 3_600_000_000_000n,

@@ -1,9 +1,20 @@
 /**
- * Chooses the physical plan of a query from its logical plan and the statistics of its snapshot. It
- * changes nothing: the caller keeps what the plan needs, and fills the caches.
+ * The entry point of physical planning. choosePlan() turns the logical plan of a query into a tree
+ * of operators (physical-plan.ts) for the data in one snapshot. query/execute/ calls it for each
+ * statement. It changes nothing itself: the caller pins what the plan reads, and fills the caches.
  *
- * Native operators come first, and SQL computes what they leave. If one gives up while it runs, the
- * plan is chosen again with `hasGivenUp`. Other processes then run only subplans.
+ * Tessera's own operators are preferred, and SQL (DuckDB) computes whatever they cannot. The first
+ * of these that applies is chosen:
+ *
+ * 1. *Subplans*: other processes of the cluster each run SQL on some of the rows (subplans/).
+ * 2. A PromQL query.
+ * 3. Stored rows, returned without SQL.
+ * 4. The groups of a *kernel* (a filter with a GROUP BY that runs in one pass), without SQL.
+ * 5. SQL over such groups and over the rows of the other scans (choose/choose-sql.ts).
+ *
+ * placement.ts then divides large scans among local threads. An operator may *give up* at run time
+ * if it exceeds a limit. The plan is then chosen again with `hasGivenUp`, and other processes take
+ * part only through subplans.
  */
 
 import type { FastPaths } from '../../base/fast-paths.ts';
@@ -25,6 +36,7 @@ export interface Choice {
   readonly physical: PhysicalPlan;
   /** The logical plan without the kernels that do not run. */
   readonly logical: QueryPlan;
+  /** What each scan reads, by scan id, for EXPLAIN and query insights. */
   readonly scans: ReadonlyMap<number, ChosenScan>;
   readonly needs: Needs;
   /** Bytes that the plan reads at most. */
@@ -32,8 +44,8 @@ export interface Choice {
 }
 
 /**
- * `tables` are those of the plan's scans. Returns undefined if SQL needs rows for which other
- * members have sent only groups.
+ * `tables` has one entry for each scan of the plan. Returns undefined if SQL needs rows that other
+ * members of the cluster have already aggregated into groups.
  */
 export function choosePlan(
   query: LogicalQuery,
@@ -45,6 +57,7 @@ export function choosePlan(
   const resources = given.hasGivenUp ? withoutSharing(given) : given;
   const choices = new ScanChoices(statistics, resources, fastPaths);
   const choosing = { query, statistics, choices, resources };
+  // `keySample` is present only if the query may have subplans. PromQL gets its own in promqlOf().
   const divided =
     statistics.keySample && !query.metrics?.length
       ? chooseSubplans(tables, { ...choosing, resources: given })
@@ -60,15 +73,18 @@ export function choosePlan(
   return { physical, logical, scans, needs, bytes };
 }
 
+/** Returns the resources as if the cluster had no other processes. */
 function withoutSharing({ sharing: _, ...resources }: Resources): Resources {
   return resources;
 }
 
+/** Chooses a plan whose root runs in this process: cases 2 to 5 above. */
 function chooseRoot(tables: readonly ScannedTable[], choosing: Choosing): Rooted | undefined {
   const { query, choices, resources } = choosing;
   const { plan: logical } = query;
   const { direct, directRows } = logical;
   const promql = query.metrics?.map((each) => promqlOf(each, choosing)) ?? [];
+  // A task has `rows` if it is a call of promql() whose result SQL reads.
   if (promql[0] && !promql[0].task.rows) return { logical, root: promql[0] };
   const [first] = tables;
   const rows = directRows && first && choices.rows(first, directRows);
@@ -88,6 +104,10 @@ function chooseRoot(tables: readonly ScannedTable[], choosing: Choosing): Rooted
   return sqlOver({ aggregates, promql }, query, choices, resources);
 }
 
+/**
+ * Returns the aggregate that runs the kernel of a scan, or undefined if SQL is to read its rows.
+ * The kernel of an `IN (SELECT …)` sub-query runs as part of the aggregate that uses it.
+ */
 function aggregateIn(
   table: ScannedTable,
   tables: readonly ScannedTable[],
@@ -102,6 +122,7 @@ function aggregateIn(
   return choices.joined(table, subqueries);
 }
 
+/** Chooses the scans of a PromQL query. Subplans may aggregate the series of a large selector. */
 function promqlOf(planned: PlannedMetrics, choosing: Choosing): Promql {
   const { query, choices, resources } = choosing;
   const { lookup, nowNanos, metrics = [] } = query;

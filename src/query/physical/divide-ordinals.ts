@@ -1,9 +1,10 @@
 /**
- * Divides an aggregate on ordinals among the threads of this process.
+ * Divides an aggregate in the mode `ordinals` among the threads of this process, for placement.ts.
+ * That mode groups many distinct strings by giving each a small integer, its *ordinal*.
  *
- * Each thread numbers strings in its own way, so merging states that contain many strings would take
- * longer than reading the rows. The rows are therefore divided in a way that needs no such merging.
- * The first of these that applies is used:
+ * Each thread numbers strings in its own way, so merging states (unfinished aggregates) that
+ * contain many strings would take longer than reading the rows. The rows are therefore divided in a
+ * way that needs no such merging. The first of these that applies is used:
  *
  *     the aggregate has…              each thread takes…                   and returns…
  *     a key with many values          the values with some hashes          finished groups
@@ -11,6 +12,8 @@
  *     one column of counted strings   the strings with some hashes         counts, which add up
  *     only small states               some of the splits                   states
  *     any other key                   the values with some hashes          finished groups
+ *
+ * A *split* is one input of the scan: a Parquet object, or a tile of rows in memory.
  */
 import { floorDiv } from '../../base/numbers/arithmetic.ts';
 import {
@@ -80,6 +83,7 @@ interface Part {
   readonly hashed?: HashedRows;
 }
 
+/** Builds the plan in which each thread has all rows of its groups, and returns their results. */
 function finishedBy(
   aggregate: OnOrdinals,
   parts: readonly Part[],
@@ -93,6 +97,7 @@ function finishedBy(
   return above({ ...aggregate, mode: { kind: 'union' } }, fragments);
 }
 
+/** Builds the plan in which the threads return states, and the aggregate above merges them. */
 function mergedFrom(aggregate: OnOrdinals, parts: readonly Part[]): Aggregate {
   const { statesBytesMax, subqueries } = aggregate.mode;
   const aggregates = aggregate.aggregates.map(

@@ -1,6 +1,8 @@
 /**
- * Speeds up ORDER BY a bin of time LIMIT n. The result groups are in the newest or oldest bins, so
- * the kernel reads only these, and more only if they have too few groups.
+ * Speeds up `GROUP BY bin(time, …) ORDER BY <that bin> LIMIT n`. The first n groups are in the
+ * newest or the oldest time bins, so the aggregate reads only a window of those bins, and a longer
+ * window only if it finds too few groups. query/execute/run/plan-execution.ts tries the windows in
+ * turn, and placement.ts uses the first to estimate the cost.
  *
  *     rows      ├──────────────────────────────────────┤
  *     newest 5 bins                             └──┴───┘  5 groups? done
@@ -24,6 +26,7 @@ import {
 } from '../../operators/api.ts';
 import type { DirectResult } from '../plan/api.ts';
 export interface NearBins {
+  /** The aggregate, with its scan restricted to the window. */
   readonly aggregate: Aggregate;
   /** If the window has fewer groups than this, it is too short. */
   readonly groupsWanted: number;
@@ -45,7 +48,8 @@ export function* nearBins(aggregate: Aggregate, direct: DirectResult): Generator
   const [first] = order;
   const key = first && keys[first.column];
   if (!mayReadTopBins || limit === undefined || key?.kind !== 'bin') return;
-  // The fragments have already been read completely by other threads and processes.
+  // Gathered groups were computed from all times by other threads or processes, so they cannot be
+  // restricted to a window.
   if (gathered !== undefined || !sources.every(isInMemory)) return;
   if (!isDivisible(kernelOf(aggregate))) return;
   const times = timesOf(extentsOf(sources));
@@ -70,6 +74,7 @@ export function* nearBins(aggregate: Aggregate, direct: DirectResult): Generator
   }
 }
 
+/** Whether this optimisation applies to the aggregate. */
 export function readsNearBins(aggregate: Aggregate, direct: DirectResult): boolean {
   return direct.limit !== undefined && !nearBins(aggregate, direct).next().done;
 }

@@ -1,11 +1,16 @@
 /**
- * A physical plan is a tree of operators. It is plain data, so any thread can run it. The operators
- * below its root are those of operators/operators.ts.
+ * Defines the physical plan of a query, and the functions that walk it. choose-plan.ts builds the
+ * plan, and query/execute/ runs it. It is a tree of operators and plain data, so any thread can run
+ * it. This file defines the roots, and operators/operators.ts the operators below them.
  *
  *     output ─ aggregate ─ scan         a result without SQL
- *     sql ─┬ aggregate ─ scan           SQL over the groups of a kernel
- *          ├ scan                       and over hot rows,
+ *     sql ─┬ aggregate ─ scan           SQL (DuckDB) over groups that are computed for it,
+ *          ├ scan                       over rows in memory,
  *          └ parquet-scan               and over files
+ *
+ * An *exchange* has subtrees, its *fragments*, run by other threads or processes. A plan runs in
+ * two steps: first its exchanges (exchangesOf()), and then the rest, in which their results have
+ * replaced them (afterExchanges()).
  */
 
 import type { SqlTemplate } from '../../base/text/sql-template.ts';
@@ -43,7 +48,7 @@ export type SqlInput = Fragment | ParquetScan | Promql;
 /** Lets DuckDB compute what no other operator does. */
 export interface Sql extends Metered {
   readonly kind: 'sql';
-  /** A template with a slot for each input, or plain text if there are none. */
+  /** SQL with a placeholder for each input, or plain text if there are no inputs. */
   readonly text: SqlTemplate | string;
   readonly inputs: readonly SqlInput[];
   /** Whether it reads enough rows to use all cores. */
@@ -70,14 +75,18 @@ export interface ParquetScan extends Metered {
   readonly kind: 'parquet-scan';
   readonly scanId: number;
   readonly files: number;
-  /** The size of the files. DuckDB may skip parts of them. */
+  /** The total size of the files, in rows and bytes. DuckDB may skip parts of them. */
   readonly rows: number;
   readonly bytes: number;
   /** Whether SQL joins some of them with hot rows, to find the newest versions. */
   readonly isJoined: boolean;
 }
 
-/** Scans that are branches of a table's relation add multiples of this to the id of its scan. */
+/**
+ * SQL may read one scan of the logical plan as a UNION ALL of several scan operators
+ * (choose/table-relation.ts). Each adds a multiple of this number to the scan's id, so `scanId %
+ * BRANCH_STEP` is the id in the logical plan.
+ */
 export const BRANCH_STEP = 2 ** 20;
 
 export function inputsOf(operator: Operator): readonly Operator[] {
@@ -107,7 +116,7 @@ export function inputsOf(operator: Operator): readonly Operator[] {
   }
 }
 
-/** Visits the inputs in the order of inputsOf(). */
+/** Returns a copy of an operator with each direct input replaced, in the order of inputsOf(). */
 export function mapInputs<O extends Operator>(
   parent: O,
   map: <Input extends Operator>(input: Input) => Input,
@@ -148,11 +157,16 @@ export function mapInputs<O extends Operator>(
   }
 }
 
+/** Whether the operator needs neither SQL nor PromQL. It need not be below an exchange. */
 export function isFragment(operator: Operator): operator is Fragment {
   return operator.kind === 'scan' || operator.kind === 'aggregate' || operator.kind === 'by-series';
 }
 
-/** Only the inputs of a root have exchanges, and the subplans that merge partitions. */
+/**
+ * Lists the exchanges of a plan, each after those that it depends on. The search need not go
+ * deeper: only the inputs of a root have exchanges, and the subplans that merge partitions
+ * (operators/partitions.ts).
+ */
 export function exchangesOf({ root }: PhysicalPlan): readonly Exchange[] {
   const exchanges: Exchange[] = [];
   for (const input of inputsOf(root)) {

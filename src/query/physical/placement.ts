@@ -1,5 +1,5 @@
 /**
- * Decides, by estimated cost, which threads of this process run a plan. Pure.
+ * Decides, by estimated cost, which threads of this process run a physical plan.
  *
  *     small, all in memory, no SQL ───────► the main thread: a millisecond at most, no worker
  *     an aggregate over large tiles,
@@ -7,7 +7,12 @@
  *     everything else ────────────────────► one query worker
  *
  * Most dashboard queries are small. They never wait for a free worker, so long queries do not delay
- * them.
+ * them. query/execute/ calls fitsInPlace() to recognize the first case, and choose-plan.ts calls
+ * withLocalExchanges() for the second.
+ *
+ * The *splits* of a scan are its inputs, such as *tiles* (rows in memory) or the precomputed
+ * *summaries* of Parquet objects. An *exchange* has copies of an operator, its *fragments*, run by
+ * other threads on some of the splits each. Work is measured in *cells*, the values that are read.
  */
 
 import { noOtherFields } from '../../base/fast-paths.ts';
@@ -64,6 +69,7 @@ export function fitsInPlace(plan: PhysicalPlan, limits: Thresholds): plan is Phy
   return input.kind === 'scan' ? rowsFit(input, result, limits) : groupsFit(input, result, limits);
 }
 
+/** fitsInPlace() for windows and ASOF joins. */
 function partitionsFit(operator: BySeries, limits: Thresholds): boolean {
   const { input, gathered } = operator;
   if (gathered) return encodedCells(operator) <= limits.inPlaceResultCellsMax;
@@ -77,6 +83,7 @@ function partitionsFit(operator: BySeries, limits: Thresholds): boolean {
   return textsParsed([operator.output, mapScans(input, ({ filter }) => filter)]) === 0;
 }
 
+/** fitsInPlace() for a statement that returns stored rows. */
 function rowsFit(scan: Scan, { limit, order }: DirectResult, limits: Thresholds): boolean {
   const { columns, filter, splits, top } = scan;
   const { rowFilters } = filter;
@@ -84,6 +91,7 @@ function rowsFit(scan: Scan, { limit, order }: DirectResult, limits: Thresholds)
   if (splits.length > 0 && textsParsed(filter) > 0) return false;
   if (filterBytes(filter, [], splits) > limits.inPlaceFilterBytesMax) return false;
   const read = rowsOf(extentsOf(splits));
+  // The LIMIT bounds the rows that are collected, unless all of them have to be sorted first.
   const isCut = limit !== undefined && (order.length === 0 || top !== undefined);
   const most = isCut ? Math.min(read, Number(limit)) : read;
   const { filtered } = columnsRead({ keys: [], rowFilters, aggregates: [] });
@@ -91,11 +99,13 @@ function rowsFit(scan: Scan, { limit, order }: DirectResult, limits: Thresholds)
   return cells <= limits.inPlaceCellsMax && most * columns.length <= limits.inPlaceResultCellsMax;
 }
 
+/** fitsInPlace() for a statement that returns the groups of an aggregate. */
 function groupsFit(aggregate: Aggregate, result: DirectResult, limits: Thresholds): boolean {
   const { limit = Infinity, outputs } = result;
   const { splits } = aggregate.input;
   const kernel = kernelOf(aggregate);
-  // The aggregate gives up if a summary turns out to be of no use.
+  // Summaries are allowed although one may lack a statistic. The aggregate then gives up, instead
+  // of reading the object's file in the main thread.
   if (
     !hasMergeableStates(aggregate) ||
     !splits.every((split) => isInMemory(split) || isSummed(split))
@@ -108,6 +118,8 @@ function groupsFit(aggregate: Aggregate, result: DirectResult, limits: Threshold
   const groups = groupsIn(aggregate) * outputs.length + merged;
   if (Math.min(groups, Number(limit) * outputs.length) > limits.inPlaceResultCellsMax) return false;
   const cells = kernelCells(kernel, splits);
+  // ORDER BY a time bin with a LIMIT usually reads only a few bins (near-bins.ts). The estimate
+  // does not count on that if a filter may leave them empty, or if reading all would take too long.
   const isGuessed = kernel.rowFilters.length > 0 || cells > limits.inPlaceGuessedCellsMax;
   const read =
     isGuessed || result.limit === undefined ? cells : nearCells(aggregate, result, cells);
@@ -118,11 +130,17 @@ function hasMergeableStates({ mode }: Aggregate): boolean {
   return mode.kind === 'streaming' || mode.kind === 'final';
 }
 
+/**
+ * Whether the split deduplicates rows that it has to take from objects (choose/late-objects.ts).
+ */
 function readsRewrittenRows(split: Split): boolean {
   return split.kind === 'overlap' && split.scanned !== undefined;
 }
 
-/** If the data has gaps, more than the first bins are read, but at most all `cells`. */
+/**
+ * Estimates the cells that are read if the first window of time bins has enough groups
+ * (near-bins.ts). If the data has gaps, more are read, but at most all `cells`.
+ */
 function nearCells(aggregate: Aggregate, result: DirectResult, cells: number): number {
   const [near] = nearBins(aggregate, result);
   if (near === undefined) return cells;
@@ -173,6 +191,7 @@ export function withLocalExchanges(
   return { ...root, input };
 }
 
+/** Returns the operator with its work divided among threads, or unchanged if that does not pay. */
 function divided(operator: Fragment, placement: Placement, result?: DirectResult): Fragment {
   if (operator.kind === 'by-series') return operator;
   if (operator.kind === 'scan')
@@ -186,7 +205,10 @@ function divided(operator: Fragment, placement: Placement, result?: DirectResult
   );
 }
 
-/** Puts an operator above fragments that read its splits. Returns undefined unless there are two. */
+/**
+ * Moves the reading of an operator's splits to the fragments of an exchange below it. Returns
+ * undefined if there are fewer than two fragments.
+ */
 function above(operator: Fragment, fragments: readonly Fragment[]): Fragment | undefined {
   return fragments.length < 2
     ? undefined
@@ -194,7 +216,8 @@ function above(operator: Fragment, fragments: readonly Fragment[]): Fragment | u
 }
 
 /**
- * Whether the scan ranks a measure or looks for an identifier, so that a LIMIT spares it no row.
+ * Whether the scan will probably read all its rows despite a LIMIT: it sorts by a measure, or it
+ * looks for a large number, which is assumed to be an id that few rows have.
  */
 function readsAllRows({ filter, top }: Scan, { identifierMin }: Thresholds): boolean {
   if (top !== undefined && !isTopByTime(top)) return true;
@@ -203,7 +226,10 @@ function readsAllRows({ filter, top }: Scan, { identifierMin }: Thresholds): boo
   );
 }
 
-/** Divides a scan that filters on measures or ranks one. */
+/**
+ * Divides a scan that filters or sorts by a measure. Each fragment finds the qualifying rows of its
+ * splits. Returns no fragments for any other scan.
+ */
 function searchFragments(scan: Scan, { readers, thresholds }: Placement): readonly Scan[] {
   const { filter, top, splits, kind: _kind, scanId: _id, columns: _columns, ...others } = scan;
   const {
@@ -245,7 +271,8 @@ function aggregateFragments(
   const fragments = splitFragment(whole, threads, thresholds);
   const tiles = input.splits.filter(isInMemory);
   const cells = kernelCells(kernel, tiles);
-  // Tiles are split between series, so fragments share few groups keyed by series and bin.
+  // Each fragment normally returns its own copy of every group. Tiles are cut between series,
+  // however, so a group of one series and time bin is rarely in two fragments.
   const times = isBySeriesAndTime(kernel) ? 1 : fragments.length;
   const isWorthIt = (seriesMax = Infinity): boolean => {
     const extents = extentsOf(tiles).map((each) => ({
@@ -255,6 +282,7 @@ function aggregateFragments(
     const merged = groupsMax(kernel, extents) * times * (keys.length + aggregates.length);
     return cells === 0 || merged * thresholds.mergedCells < cells / 2;
   };
+  // The first estimate assumes a group for each series. Sampling is tried only if that fails.
   const isDivided = isWorthIt() || isWorthIt(sampledSeriesGroups(kernel, tiles, memory.slabs));
   return isDivided ? fragments : [];
 }

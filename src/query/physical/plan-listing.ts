@@ -1,4 +1,11 @@
-/** Finds what the catalog knows of a listing, so that as few series as possible are read. */
+/**
+ * Plans a *listing* of Prometheus's HTTP API: a request for series, for label names, or for the
+ * values of one label. Much of the answer is often in the catalog, because metric names derive from
+ * measure names, and label names from dimensions. plan-metrics.ts uses this class to find the
+ * measures whose series still have to be read.
+ *
+ * An *item* is one name or value of the answer.
+ */
 import { NAME_LABEL, OTHER_LABELS } from '../../base/rows/metric-names.ts';
 import {
   type Listing,
@@ -11,9 +18,12 @@ import {
 
 export class ListingPlan {
   readonly #listing: Listing;
+  /** The items that are certainly in the answer. */
   readonly #known = new Set<string>();
+  /** By measure name, the items that its series may add; undefined if the catalog cannot tell. */
   readonly #possible = new Map<string, readonly string[] | undefined>();
 
+  /** Returns undefined if the request is not a listing. */
   static of(output: MetricsRequest['output']): ListingPlan | undefined {
     const isListing =
       output.kind === 'series' || output.kind === 'labels' || output.kind === 'values';
@@ -24,11 +34,16 @@ export class ListingPlan {
     this.#listing = listing;
   }
 
+  /** The listing, with what the calls of unlisted() have found in the catalog. */
   get output(): Listing {
     return { ...this.#listing, known: [...this.#known], possible: this.#possible };
   }
 
-  /** Returns the measures whose series have to be read. Without any condition, the catalog suffices. */
+  /**
+   * Returns the measures whose series have to be read, and adds the items of the others to the
+   * answer. The catalog suffices for a measure that can add no item, or if the selection restricts
+   * neither labels nor time.
+   */
   unlisted(
     metrics: TableMetrics,
     measures: readonly StoredMeasure[],
@@ -52,7 +67,7 @@ export class ListingPlan {
     });
   }
 
-  /** Returns undefined if only its series can tell. */
+  /** Returns the items that a measure can add, or undefined if only its series can tell. */
   #itemsOf(metrics: TableMetrics, measure: StoredMeasure): readonly string[] | undefined {
     const { kind, label } = this.#listing;
     if (kind === 'series') return undefined;

@@ -1,7 +1,15 @@
 /**
- * Plans reads by series, for PromQL and remote read. Each selector becomes an ordinary scan of its
- * table, and one of the marker table, so it is pruned, looked up in series indexes and fetched from
- * other members like those of SQL, within the statement's one snapshot.
+ * Plans the scans of PromQL queries and of Prometheus's remote read, for
+ * query/execute/prepare/plan-statement.ts. Each *selector*, such as `cpu{host="a"}`, becomes
+ * ordinary scans of up to three kinds of tables:
+ *
+ *     the table itself     has the raw samples
+ *     its marker table     has staleness markers, non-finite values and start times
+ *     downsampled views    have aggregates by time bin, for times whose samples have expired, or
+ *                          where the request allows an estimate
+ *
+ * Because these are ordinary scans, they are pruned, looked up in series indexes and fetched from
+ * other members of a cluster like those of SQL, all within the statement's one snapshot.
  */
 
 import { validation } from '../../base/errors.ts';
@@ -55,13 +63,18 @@ import { ListingPlan } from './plan-listing.ts';
 
 export interface SeriesScanPlan {
   readonly plan: ScanPlan;
+  /** Says how the columns of the scan become metrics and labels. */
   readonly mapping: MetricMapping;
-  /** Whether its series can be divided by the dimension of this name. */
+  /**
+   * Whether the dimension of this name can divide the work among processes: series with the same
+   * labels must have the same value in it.
+   */
   readonly isKey: (name: string) => boolean;
 }
 
 export interface PlannedMetrics
   extends Omit<MetricsTask, 'scans' | 'bytesMax' | 'waitingBytesMax'> {
+  /** The scans of each selector. */
   readonly scans: readonly (readonly SeriesScanPlan[])[];
 }
 
@@ -96,6 +109,9 @@ export function planPromqlCalls(
   });
 }
 
+/**
+ * Evaluates the start, end and step of a promql() call. Without them, it is evaluated once, now.
+ */
 function stepsOf({ times }: RelationOf<'promql'>, context: PlanContext): Steps {
   const inMs = (nanos: bigint | undefined): number => {
     if (nanos !== undefined) return Number(floorDiv(nanos, NANOS_PER_MS));
@@ -110,9 +126,10 @@ function stepsOf({ times }: RelationOf<'promql'>, context: PlanContext): Steps {
   return { startMs, endMs, stepMs };
 }
 
-/** Some times of a table, a marker table or a downsampled view. */
+/** A range of time that a selector reads from a table, a marker table or a downsampled view. */
 interface Part extends MetricTable {
   readonly times: MsRange;
+  /** The width of the time bins, if it is a view. */
   readonly binMs?: number;
 }
 
@@ -120,6 +137,7 @@ type Parts = Pick<Selection, 'backfilled'> & { readonly parts: readonly Part[] }
 
 const NO_PARTS: Parts = { parts: [] };
 
+/** Plans the selectors of one statement. Their scans get the ids after `lastScan`. */
 export class MetricsPlanner {
   readonly #lookup: CatalogLookup;
   readonly #nowMs: number;
@@ -168,6 +186,7 @@ export class MetricsPlanner {
     };
   }
 
+  /** Decides which times of a selector are read from the table, its markers and its views. */
   #partsOf(
     { table: name, output, binMsMax = Infinity, mayEstimate = false }: MetricsRequest,
     selection: Selection,
@@ -181,7 +200,8 @@ export class MetricsPlanner {
       return NO_PARTS;
     }
     const own: Part = { ...tables.at(-1)!, times: [fromMs, toMs + 1] };
-    // Markers may be kept for longer than the samples that are read.
+    // Markers may be retained for longer than the samples. They are read only for the times that
+    // one of `sources` still retains.
     const markersFor = (sources: readonly TableEntry[]): readonly Part[] => {
       const keptMs = sources.map(({ retention }) => retentionHorizonMs(retention, this.#nowMs));
       const times = [Math.max(fromMs, Math.min(...keptMs)), toMs + 1] as const;
@@ -217,6 +237,10 @@ export class MetricsPlanner {
     return { parts, backfilled };
   }
 
+  /**
+   * Plans the scan of some measures of one part. `needsKeysOnly` is set if the request is only
+   * about which series exist, and not about their samples.
+   */
   #scan(
     { name: table, metrics, times }: Part,
     measures: readonly StoredMeasure[],
@@ -224,6 +248,8 @@ export class MetricsPlanner {
     needsKeysOnly: boolean,
   ): SeriesScanPlan {
     const columns = [...new Set([...new Set(measures.map((each) => each.columns))].flat())];
+    // A table with this hidden dimension can have several rows with the same series and time. Their
+    // arrival times put them in order.
     const readsArrivals =
       !needsKeysOnly && metrics.schema.dimensionId(SLOT_DIMENSION) !== undefined;
     const stored = [
@@ -274,7 +300,7 @@ export class MetricsPlanner {
   }
 }
 
-/** A window that cuts bins is estimated well enough if it is this many times as long. */
+/** A PromQL window whose ends fall inside of bins must span this many bins for a good estimate. */
 const WINDOW_BINS_MIN = 5;
 
 /** Whether a function over these windows can be estimated from bins of this width. */
@@ -296,6 +322,10 @@ function partOf(view: MaterializedView, times: MsRange): Part {
   };
 }
 
+/**
+ * Returns the measures that a selector matches. For a downsampled view, their columns are reduced
+ * to the aggregates that the selector's function needs.
+ */
 function measuresOf(
   { metrics, binMs }: Part,
   { matchers, windows }: Selection,
@@ -315,7 +345,10 @@ function keyRef(kind: 'dimension' | 'measure_name', name: string = kind): Column
   return { name, kind, type: { kind: 'varchar' } };
 }
 
-/** A join with the metric in which Prometheus keeps the attributes of resources would be empty. */
+/**
+ * Rejects a selector of `target_info` on OpenTelemetry data. Prometheus keeps the attributes of
+ * resources in that metric, but Tessera does not, so the usual join with it would be empty.
+ */
 function checkTargetInfo(tables: readonly MetricTable[], { matchers }: Selection): void {
   const isNamed = matchers.some(
     (each) => each.name === NAME_LABEL && acceptedValues(each)?.includes('target_info'),

@@ -1,4 +1,9 @@
-/** Turns the sources of a scan into the splits that its operators read. */
+/**
+ * Turns the *sources* of a scan into *splits*. Sources are what the snapshot provides: live
+ * references to rows in memory and to the metadata of Parquet objects. Splits describe the same
+ * data as plain values, which an operator can take to another thread (operators/splits.ts). The
+ * planner uses this class wherever it builds a scan operator.
+ */
 
 import type { TableEntry } from '../../catalog/api.ts';
 import type { MagneticStore } from '../../magnetic/api.ts';
@@ -18,7 +23,10 @@ import {
 } from '../../scan/api.ts';
 import type { TileObject } from '../../tiles/api.ts';
 import type { ScannedTable } from './scanned-table.ts';
-/** It numbers the splits in the order of its calls. */
+/**
+ * Makes the splits of one scan. It numbers them (`place`) in the order in which they are made, and
+ * that number breaks ties between rows with equal timestamps.
+ */
 export class ScanSplits {
   readonly #scanned: ScannedTable;
   readonly #table: TableEntry;
@@ -36,7 +44,11 @@ export class ScanSplits {
     return [...this.tiles(inMemory), ...this.objects(objects), ...this.overlaps(overlaps)];
   }
 
-  /** Pass the filters only for tiles whose rows need no deduplication. */
+  /**
+   * Returns the splits of rows in memory. With `filters`, tiles that lack a string which these
+   * require are left out. Pass them only for tiles that need no deduplication, because a row that
+   * fails a filter may still replace one that passes.
+   */
   tiles(
     inMemory: readonly MemorySource[],
     filters?: Pick<Filter, 'rowFilters'>,
@@ -68,7 +80,10 @@ export class ScanSplits {
     });
   }
 
-  /** Describes objects whose summaries may be used. `inMemory` has the rows of the cached ones. */
+  /**
+   * Returns splits for objects whose summaries (precomputed aggregates) may replace their rows. An
+   * object that is cached in `inMemory` also gets its rows, in case its summary is not sufficient.
+   */
   summed(
     objects: readonly TileObject[],
     inMemory: readonly MemorySource[],

@@ -1,4 +1,9 @@
-/** Resolves a planned scan for its operators: the names of columns become ids of the catalog. */
+/**
+ * Binds one scan of the logical plan to its table in the catalog. The logical plan refers to
+ * columns by name, and operators refer to them by id. ScannedTable offers the scan's columns,
+ * filters and *kernel* (a filter with a GROUP BY that runs without SQL) in terms of ids. Physical
+ * planning and query/execute/prepare/ work with one instance for each scan.
+ */
 
 import { assertDefined, assertNever } from '../../base/assert.ts';
 import { noFieldsLeft } from '../../base/fast-paths.ts';
@@ -30,7 +35,7 @@ export class ScannedTable {
   readonly table: TableEntry;
   /** The requested rows. Rows past the retention period are excluded even if still stored. */
   readonly request: RowBounds;
-  /** As in TableRead. */
+  /** Whether the scan sees the rows of unfinished INSERTs, as only the server's own reads do. */
   readonly seesUncommitted: boolean;
   #measures: CachedObject['columns'] | undefined;
   #kernel: ScanKernel | undefined;
@@ -38,6 +43,7 @@ export class ScannedTable {
   constructor(plan: ScanPlan, lookup: CatalogLookup, nowNanos: bigint) {
     this.plan = plan;
     this.table = assertDefined(lookup.entry(plan.table), 'the table of a scan');
+    // This fails to compile if ScanPlan gets a field that nobody has decided how to handle.
     noFieldsLeft<Omit<ScanPlan, OfOperators | 'pruning' | 'scan' | 'table' | 'input'>>();
     const bounds = boundsOf(plan.pruning, (column) => this.sourceOf(column));
     this.request = plan.table.includesExpired
@@ -82,7 +88,9 @@ export class ScannedTable {
     return this.needsLastRowsOnly;
   }
 
-  /** The kernel, if other members may run it on their rows. */
+  /**
+   * The kernel, if other processes may run it on some of the rows and the results can be merged.
+   */
   get divisibleKernel(): ScanKernel | undefined {
     const planned = this.plan.kernel?.isSubquery ? undefined : this.kernel;
     return planned && isDivisible(planned) ? planned : undefined;
@@ -93,12 +101,13 @@ export class ScannedTable {
     return this.plan.filters && this.filtersOf(this.plan.filters);
   }
 
-  /** The rows of tiles that SQL needs. */
+  /** The filter and the limit that a scan operator applies before it passes rows to SQL. */
   get narrowing(): Pick<Scan, 'filter' | 'top'> {
     const filter = this.earlyFilters;
     return filter === undefined ? { filter: NO_FILTER } : { filter, top: this.top };
   }
 
+  /** Present if only the first rows in some order are needed, as for ORDER BY … LIMIT. */
   get top(): Scan['top'] {
     const { top } = this.plan;
     return top && { ...top, column: this.sourceOf(top.column) };
@@ -113,7 +122,7 @@ export class ScannedTable {
     return mapFilter(filters, (column) => this.sourceOf(column));
   }
 
-  /** `column` is one that the catalog has given to the analyser. */
+  /** Translates a column's name into its id. The column must exist, as the analyser has checked. */
   sourceOf({ name }: ColumnRef): KernelColumn {
     const column =
       this.table.schema.column(name) ?? SCHEMALESS_COLUMNS.find((one) => one.name === name);

@@ -1,14 +1,17 @@
 /**
- * Sorts the sources of an aggregate's scan by how they will be read. choose-aggregate.ts then
- * builds the operators for each kind.
+ * Classifies the sources of an aggregate's scan by how they will be read. choose-aggregate.ts calls
+ * sortSources(), and then builds the operators for each class.
  *
  *     rows in memory                         the aggregate reads them itself
  *     objects in the column cache            local threads scan the cached columns
  *     objects that are not cached            threads or other processes scan their files
  *     objects that a few late rows overlap   only the series of these rows are deduplicated
  *
- * A *late row* was written after an object with its time had been sealed, so it may be a newer
- * version of one of that object's rows.
+ * An *object* is a Parquet file of sealed rows. A *late row* was written after an object with its
+ * time had been sealed, so it may be a newer version of one of that object's rows. Sources that may
+ * hold versions of the same row form an *overlap*, which has to be deduplicated. The *kernel* is
+ * the aggregate's filter and GROUP BY, and a *fragment* runs it on some of the sources in another
+ * thread or process.
  */
 
 import { ALL_TIMES } from '../../../base/types.ts';
@@ -64,9 +67,12 @@ export interface SortedSources {
   readonly all: TileSources;
   /** The rows in memory, and the overlaps that are deduplicated as a whole. */
   readonly local: readonly Split[];
-  /** The objects that need no deduplication, with those of their columns that are cached. */
+  /**
+   * One split for each of `all.objects`, which need no deduplication, with its cached columns. It
+   * is empty if the kernel cannot use the column cache.
+   */
   readonly objects: readonly ObjectSplit[];
-  /** Who scans the uncached ones among these. It is undefined if SQL would be faster. */
+  /** The fragments that scan the objects which are not cached; undefined if SQL is faster. */
   readonly files: FileFragments | undefined;
   /** The fragments that read the objects which late rows overlap. */
   readonly late: readonly Aggregate<PartialMode>[];
@@ -84,8 +90,9 @@ export interface FileFragments {
 }
 
 /**
- * `skipped` are the objects whose rows need not be read. It also notes what the scan would have
- * liked to find in the caches. Returns undefined if only SQL can read some of the sources.
+ * `skipped` are the objects whose rows need not be read. As a side effect, it records which objects
+ * the caches should load for later statements. Returns undefined if only SQL can read some of the
+ * sources.
  */
 export function sortSources(
   sources: TileSources,
@@ -141,7 +148,10 @@ function shortSeriesAsFiles(sources: TileSources, scan: KernelScan): TileSources
   return isScanned ? asFiles(sources, files) : sources;
 }
 
-/** Returns whether this attempt of the statement should scan the files of these objects. */
+/**
+ * Returns whether the kernel should scan the files of these objects; scansFiles() explains the
+ * answers. After an earlier plan has given up, only scans that cannot give up are allowed.
+ */
 function fileVerdict(
   objects: readonly TileObject[],
   scan: KernelScan,
@@ -181,7 +191,9 @@ function fragmentsOfFiles(
   const mayGiveUp = verdict !== 'always';
   if (isShared) return { shares: shareObjects(sources, sharing), isShared, mayGiveUp };
   const threads = resources.readers?.threads ?? 1;
+  // `cache` is an instruction to other processes, and these objects are read by this one.
   const own = sources.map(({ cache: _, ...split }) => split);
+  // With fewer objects than threads, several threads divide the row groups of one object.
   const isCut = own.length < threads && !listsDimensions(scanned.plan) && !isBySeries;
   const shares = isCut ? balancedShares(own, threads, thresholds) : scannedShares(own, thresholds);
   return { shares: shares.map((splits) => ({ splits })), isShared, mayGiveUp };
@@ -242,6 +254,7 @@ function filtersOfLateSeries(
     .sort(([, a], [, b]) => b.length - a.length)
     .slice(0, LATE_DIMENSIONS_MAX);
   const late = requestedSeriesFilters({ ...ALL_TIMES, ...bounds, dimensions: new Map(dimensions) });
+  // NOT (x IN …) is NULL for a series without the dimension, so such series need their own test.
   const operands = late.flatMap((operand): SeriesFilter[] => [
     { kind: 'not', operand },
     { kind: 'is-null', column: listedBy(operand)!.column },

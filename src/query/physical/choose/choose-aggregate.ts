@@ -1,17 +1,33 @@
 /**
- * Decides whether the aggregate operator computes a grouping instead of SQL, and in which mode.
+ * Decides whether Tessera's own aggregate operator computes a GROUP BY instead of SQL (DuckDB), and
+ * builds that operator. scan-choices.ts calls it for each scan that has a *kernel*: a filter and a
+ * GROUP BY that can run in one pass over the stored columns.
+ *
+ *     object     a Parquet file of sealed rows; its *summary* has precomputed aggregates
+ *     split      one input of the operator, such as an object or some rows in memory
+ *     state      the unfinished value of an aggregate for one group, such as a sum and a count
+ *     fragment   a copy of the aggregate that another thread or process runs on some splits
+ *     exchange   the operator that has fragments run, and collects their states
+ *     ordinal    a number that stands for a string. It is valid in only one thread.
+ *
  * chooseAggregate() asks these questions in turn:
  *
- * 1. Are the rows few, and all in memory? Then it reads them, and nothing else is considered.
- * 2. Which objects need not be read, because an index or their summary has the result?
+ * 1. Are the rows few, and all in memory? Then the operator reads them, and nothing else is
+ *    considered.
+ * 2. Which objects need not be read, because an index or their summary has their result?
  * 3. Would SQL read the remaining objects faster (aggregate-sources.ts)?
- * 4. Are there so many distinct strings or values that merging states would cost more than reading?
- *    Then all rows are grouped in one block, in the mode `ordinals`.
- * 5. Do the states fit in memory? If not, SQL takes over, because it can work in passes and spill.
+ * 4. Are there so many distinct strings or values that merging states would cost more than reading
+ *    the rows? Then all groups are kept in a single table (a *block*), in the mode `ordinals`.
+ * 5. Do the states fit in memory? If not, SQL is used, because it can work in passes and spill.
  *
- * Otherwise the aggregate reads the rows in memory and the summaries itself, and fragments below
- * its exchanges read the objects. placement.ts may later divide the rows in memory among threads,
- * too.
+ * Otherwise the operator reads the rows in memory and the summaries itself, and merges in the
+ * states that fragments compute from the objects:
+ *
+ *     aggregate (final) ─┬ scan                                    rows in memory, summaries
+ *                        ├ blocks                                  groups from an index or a member
+ *                        └ exchange ─ aggregate (partial) ─ scan   objects
+ *
+ * placement.ts may later divide the rows in memory among threads, too.
  */
 
 import { sumOf } from '../../../base/numbers/arithmetic.ts';
@@ -67,15 +83,15 @@ export interface AggregateChoice<Mode = AggregateMode> {
 /** The objects whose contribution to the result is known without reading their rows. */
 interface Answered {
   readonly objects: ReadonlySet<TileObject>;
-  /** Those of them whose summaries are read instead. */
+  /** The subset of `objects` whose summaries are read instead of their rows. */
   readonly summed: readonly TileObject[];
-  /** The groups of the others, which an index has provided. */
+  /** The groups of the remaining `objects`, which an index has provided. */
   readonly known?: Blocks | undefined;
 }
 
 const NO_OBJECTS: ReadonlySet<TileObject> = new Set();
 
-/** Returns undefined if SQL should read the scan. */
+/** Returns the operator for the kernel of a scan, or undefined if SQL should read its rows. */
 export function chooseAggregate(open: OpenScan, scan: StatementScan): AggregateChoice | undefined {
   const { kernel, resources, thresholds, remoteGroups, splitter } = scan;
   const small = smallAggregate(open, scan);
@@ -85,18 +101,22 @@ export function chooseAggregate(open: OpenScan, scan: StatementScan): AggregateC
   if (sorted?.files === undefined) return undefined;
   const { local, objects, files } = sorted;
 
+  // Question 4. The mode `ordinals` merges no states, so it cannot use indexes or summaries.
   const mayUseOrdinals = () => answered.objects.size === 0 && suitsOrdinals(sorted, scan);
   const exact = answered.objects.size === 0 ? withExactStates(sorted, scan) : undefined;
   if (exact !== undefined) return exact;
   const texts = objects.length === 0 ? 'few' : cachedTexts(kernel, objects, thresholds);
+  // SQL groups nearly unique strings faster, but cannot use the groups that other members sent.
   if (texts === 'unique' && remoteGroups.length === 0) return undefined;
   if (texts === 'many' && mayUseOrdinals()) return onOrdinals(sorted, scan);
 
+  // The general case: states from several places are merged.
   const sent = summaryFragments(answered, scan);
   const summed = sent.length > 0 ? [] : splitter.summed(answered.summed, open.sources.inMemory);
   const gathered = gatheredOf({ ...sorted, files }, { ...answered, sent }, scan);
   const operator = finishing([...local, ...summed], gathered, scan);
   if (!fitsMemory(operator, { ...sorted, files }, scan)) {
+    // If the groups are many because of strings in memory, ordinals may still make them fit.
     const sampling = { slabs: resources.memory.slabs, thresholds };
     const hasMany = mayUseOrdinals() && sampledTexts(kernel, local, sampling) === 'many';
     return hasMany ? onOrdinals(sorted, scan) : undefined;
@@ -105,7 +125,10 @@ export function chooseAggregate(open: OpenScan, scan: StatementScan): AggregateC
   return { operator, unread: answered.objects };
 }
 
-/** Like chooseAggregate(), for either side of a semi-join. Both sides must use ordinals. */
+/**
+ * Like chooseAggregate(), for either side of a semi-join, `WHERE column IN (SELECT …)`. The join
+ * compares the ordinals of strings, so both sides must run in the mode `ordinals`.
+ */
 export function joinedAggregate(
   open: OpenScan,
   scan: StatementScan,
@@ -117,8 +140,9 @@ export function joinedAggregate(
 }
 
 /**
- * Like chooseAggregate(), inside a subplan. A subplan has no exchanges, and it reads so few series
- * that their groups fit in memory.
+ * Like chooseAggregate(), inside a subplan: the SQL that one process runs on its portion of a
+ * query's rows. A subplan has no exchanges, and it reads so few series that their groups fit in
+ * memory.
  */
 export function undividedAggregate(
   { sources }: OpenScan,
@@ -137,7 +161,10 @@ export function undividedAggregate(
   return { operator: finishing(splits, [], scan), unread };
 }
 
-/** Returns the aggregate that has the results. It streams them unless it has states to merge. */
+/**
+ * Returns the aggregate that produces the final results. If all rows are in memory and there are no
+ * `gathered` states to merge, it can return each group as soon as it is complete (`streaming`).
+ */
 function finishing(
   splits: readonly Split[],
   gathered: readonly Gathered[],
@@ -147,7 +174,10 @@ function finishing(
   return aggregateOver(splits, scan, { kind: splits.every(isInMemory) ? 'streaming' : 'final' });
 }
 
-/** Most statements read so few rows in memory that nothing else has to be considered. */
+/**
+ * A shortcut for the most common statements, which read few rows, all in memory. It skips the
+ * estimates that larger scans need. Returns undefined for any other scan.
+ */
 function smallAggregate(
   { sources: { inMemory, objects, overlaps }, lookups }: OpenScan,
   scan: StatementScan,
@@ -164,6 +194,11 @@ function smallAggregate(
 
 // --- objects that need not be read ---
 
+/**
+ * Finds the objects whose rows need not be read. The indexes are tried first: the series indexes
+ * for distinct dimension values, or the tile index for count(*), min(time) and max(time). Summaries
+ * are then tried for the rest. Large cached objects are candidates too, since scanning is slower.
+ */
 function answerFromMetadata({ sources, lookups }: OpenScan, scan: StatementScan): Answered {
   const { scanned, kernel, resources, thresholds, fastPaths } = scan;
   const all = [...sources.objects, ...largeObjects(sources.inMemory, thresholds)];
@@ -182,8 +217,9 @@ function answerFromMetadata({ sources, lookups }: OpenScan, scan: StatementScan)
 }
 
 /**
- * Takes the distinct values of dimensions from the series indexes. A newer version of a row has the
- * same series, so this also covers objects with late rows.
+ * Returns the groups that the objects' series indexes have provided, for a query of distinct
+ * dimension values. Unlike other metadata, these are also valid for objects that need
+ * deduplication, because a newer version of a row belongs to the same series.
  */
 function groupsOfIndexes(
   lookups: Lookups | undefined,
@@ -197,7 +233,10 @@ function groupsOfIndexes(
   return { groups: lookups.groups.encoded, objects, rest };
 }
 
-/** Returns a fragment for each process, or none if this one should read the summaries itself. */
+/**
+ * Returns the fragments in which other processes read the summaries, one for each process. Returns
+ * none if this process should read the summaries itself.
+ */
 function summaryFragments({ summed }: Answered, scan: StatementScan): Exchange['fragments'] {
   const { scanned, resources, thresholds, splitter } = scan;
   const sharing = sharingOf(summed, scanned, resources, thresholds.summedFragmentsMin);
@@ -214,11 +253,15 @@ function summaryFragments({ summed }: Answered, scan: StatementScan): Exchange['
 
 // --- states that are merged ---
 
+/** The sources, once it is known that the kernel, and not SQL, reads the uncached objects. */
 type WithFiles = SortedSources & { readonly files: FileFragments };
 /** `sent` are the fragments in which other processes read the summaries. */
 type AnsweredBy = Answered & { readonly sent: Exchange['fragments'] };
 
-/** Returns the blocks and the exchanges whose states the aggregate merges with its own. */
+/**
+ * Returns everything whose states the aggregate merges with its own: groups that are already known,
+ * and the exchanges whose fragments read the objects.
+ */
 function gatheredOf(
   { objects, files, late, rows }: WithFiles,
   { known, sent }: AnsweredBy,
@@ -228,6 +271,8 @@ function gatheredOf(
   const inCache = objects.filter(({ isCached }) => isCached);
   const cached = balancedShares(inCache, resources.readers?.threads ?? 1, thresholds);
   const count = cached.length + files.shares.length + late.length;
+  // Both modes limit the size of the states that are sent. A `limited` fragment also gives up if
+  // its groups take too much memory, and the statement is then planned again.
   const unlimited = { kind: 'partial', sentBytesMax: resources.sharing?.groupsBytesMax } as const;
   const limited: PartialMode = {
     ...unlimited,
@@ -241,6 +286,7 @@ function gatheredOf(
     ...late.map((fragment) => ({ ...fragment, mode: limited })),
     ...cached.map((splits) => aggregateOver(splits, scan, limited)),
   ];
+  // On a single server, the fragments for `processes` also end up on local threads.
   const isLocal = files.mayGiveUp && !files.isShared;
   const exchanges: Exchange[] = [
     { kind: 'exchange', to: 'processes', fragments: isLocal ? [] : ofFiles },
@@ -277,6 +323,7 @@ function fitsMemory(
   return fits() || fits(seriesKeyValues(kernel, all, slabs));
 }
 
+/** Records which optimisations the chosen aggregate uses. EXPLAIN lists them as fast paths. */
 function recordUse(
   { lookups }: OpenScan,
   { all, objects, files, late }: WithFiles,
@@ -297,7 +344,10 @@ function recordUse(
 
 // --- all groups in one block ---
 
-/** Whether one thread can read all sources into one block, and do so faster than SQL. */
+/**
+ * Whether the mode `ordinals` is possible: this process must read all rows itself, with no states
+ * to merge and no objects to deduplicate. The mode may give up, so a second plan cannot use it.
+ */
 function suitsOrdinals(
   { local, objects, files, late, all }: SortedSources,
   { kernel, resources, remoteGroups }: StatementScan,
@@ -307,6 +357,7 @@ function suitsOrdinals(
   return local.every(isInMemory) && canRunOnOrdinals(kernel, objects);
 }
 
+/** Builds the aggregate in the mode `ordinals`. divide-ordinals.ts may later parallelize it. */
 function onOrdinals(
   { local, objects, all }: SortedSources,
   scan: KernelScan,
@@ -318,7 +369,10 @@ function onOrdinals(
   return { operator: aggregateOver([...local, ...objects], scan, mode), unread: NO_OBJECTS };
 }
 
-/** Returns an aggregate in one block if exact states are faster there than sketches are. */
+/**
+ * approx_distinct and approx_percentile normally use sketches. This returns an aggregate in the
+ * mode `ordinals` that computes them exactly, if that is faster (rules/exact-states.ts).
+ */
 function withExactStates(
   sorted: SortedSources,
   planned: StatementScan,

@@ -1,6 +1,11 @@
 /**
- * Decides whether ordered operators replace SQL. They hold all their objects decoded, and one
- * partition at a time, whereas SQL can use the disk.
+ * Decides whether window functions and ASOF joins run as *ordered operators* instead of SQL, and
+ * builds them. scan-choices.ts calls it for each tree that the logical plan proposes.
+ *
+ * Ordered operators (operators/by-series.ts) need no sort, because each series is stored in order
+ * of time. However, they keep all their objects (Parquet files) decoded in memory, as well as at
+ * least one *partition*: the rows with equal PARTITION BY keys. SQL can spill to disk, so it is
+ * chosen if that would not fit.
  */
 import { sumOf } from '../../../base/numbers/arithmetic.ts';
 import {
@@ -33,7 +38,10 @@ export interface SourcedScan extends TableScan {
   readonly sources: TileSources;
 }
 
-/** `scans` are those of the planned tree, from left to right. */
+/**
+ * `scans` are those of the planned tree, from left to right. Returns undefined if SQL is to be
+ * used.
+ */
 export function chooseBySeries(
   { tree, output }: PlannedBySeries,
   scans: readonly SourcedScan[],
@@ -48,8 +56,9 @@ export function chooseBySeries(
   const rows = rowsOf([...hot, ...files]);
   const bytesMax = Math.min(thresholds.orderedBytesMax, engineBytesMax / 2);
   const partitionRowsMax = bytesMax / (COSTS.orderedCellBytes * widthOf(tree));
-  // A second plan must not give up.
+  // After one plan has exceeded a limit at run time, the next must be certain to stay within them.
   if (hasGivenUp && (files.length > 0 || rows > partitionRowsMax)) return undefined;
+  // Threads can divide the partitions if there are several, and no file has to be decoded.
   const isDivided = files.length === 0 && partitionsIn(tree)[0]!.keys.length > 0;
   const worthwhile = Math.floor((rows * COSTS.orderedRowCells) / thresholds.parallelCellsMin);
   const threads = isDivided ? Math.max(1, Math.min(readers?.threads ?? 1, worthwhile)) : 1;
@@ -75,11 +84,15 @@ export function chooseBySeries(
   if (decodedBytes(operator, scans, subplan) > bytesMax) return undefined;
   if (threads < 2 || output.kind === 'rows') return operator;
   const fragments = sharesOf(threads).map((share) => ({ ...operator, share }));
+  // The operator above the threads reads no rows. It only merges their groups.
   const idle = mapScans(operator.input, (scan) => ({ ...scan, splits: [] }));
   return withExchange({ ...operator, input: idle }, 'threads', fragments);
 }
 
-/** Building a short series costs more than sorting its rows. */
+/**
+ * Whether all uncached objects can be decoded, and that is worthwhile. It is not for a large object
+ * with very short series, because setting up each series costs more than SQL's sort of its rows.
+ */
 function isReadable({ sources, scanned, textBytesMax, thresholds }: SourcedScan): boolean {
   const isLong = ({ rows, series }: TileObject): boolean =>
     rows <= thresholds.extractedRowsMax || rows >= (series?.count ?? 0) * thresholds.seriesFileRows;

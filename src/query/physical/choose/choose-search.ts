@@ -1,4 +1,13 @@
-/** Decides whether a scan searches objects for its few rows, and divides that among fragments. */
+/**
+ * Plans a *search*: a scan that is expected to return few rows, such as `ORDER BY cpu DESC LIMIT
+ * 10` or `WHERE trace_id = '…'`. It tests the filter or the sort key first, and reads the other
+ * columns only for the rows that qualify. scan-choices.ts tries this before it leaves uncached
+ * objects (Parquet files) to SQL.
+ *
+ * The sources are divided among *fragments*, which local threads or other processes run, and
+ * *exchanges* collect their rows. A fragment gives up if it finds too many, and the statement is
+ * then planned again without a search.
+ */
 import {
   columnRequest,
   type Exchange,
@@ -17,12 +26,16 @@ import type { TableScan } from './table-scan.ts';
 export type RequestedRows = Pick<Scan, 'columns' | 'filter' | 'top'>;
 
 export interface SearchChoice {
-  /** They search all sources that need no deduplication. */
+  /** The exchanges that search all sources which need no deduplication. */
   readonly exchanges: readonly Exchange[];
+  /** The sources that may hold versions of the same row. The caller has to read these. */
   readonly overlaps: TileSources['overlaps'];
 }
 
-/** Returns undefined if SQL should read the objects. */
+/**
+ * `hasSql` is whether the statement has SQL above this scan, which could deduplicate objects.
+ * Returns undefined if SQL should read all objects.
+ */
 export function chooseSearch(
   sources: TileSources,
   requested: RequestedRows,
@@ -41,15 +54,17 @@ export function chooseSearch(
   const separated = separateLateObjects(sources, scan, tableScan);
   const readsFiles = verdict === 'always' && fastPaths.allows('file_kernels');
   const uncached = sources.objects.filter((_, at) => !separated.objects[at]?.isCached);
-  // A search by time mostly ends in its nearest object.
+  // A search in order of time usually ends in the nearest object, so other processes would not
+  // help.
   const maySend = fastPaths.allows('file_kernels') && !scan.isByTime;
   const sharing = maySend ? sharingOf(uncached, scanned, resources) : undefined;
   const sent = new Set(sharing && uncached);
   caches.request(scan, sharing ? without(sources, sent) : sources, separated.suitable);
-  // SQL deduplicates either all overlaps or none.
+  // SQL deduplicates either all overlaps or none. If one needs it, the separation above is dropped.
   const needsSql = separated.sources.overlaps.some((overlap) => overlap.objects.length > 0);
   const { inMemory, objects: searched, overlaps } = needsSql ? sources : separated.sources;
   if (searched.length === 0 || (needsSql && !tableScan.hasSql)) return undefined;
+  // The objects that this process searches itself.
   const read = separated.objects.filter(
     (_, at) => at < searched.length && !sent.has(searched[at]!),
   );

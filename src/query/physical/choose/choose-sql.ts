@@ -1,4 +1,14 @@
-/** Chooses the SQL that computes what aggregates leave of a query, and its other inputs. */
+/**
+ * Builds the `sql` root of a physical plan, in which DuckDB computes everything that Tessera's own
+ * operators do not. choose-plan.ts calls it after it has chosen the aggregates, and so do the files
+ * in subplans/ for their pieces of a query. sqlOver() has these steps:
+ *
+ * 1. Each *kernel* (a filter with a GROUP BY) that the logical plan proposed, but for which no
+ *    aggregate was chosen, is turned back into SQL over a scan of rows.
+ * 2. Windows and ASOF joins become *ordered operators* where possible (choose-by-series.ts).
+ * 3. The inputs of all other scans are chosen (scan-choices.ts).
+ * 4. What remains of the plan is translated to DuckDB's SQL, using the estimated row counts.
+ */
 
 import type { FastPaths } from '../../../base/fast-paths.ts';
 import { withRelations } from '../../../base/text/sql-template.ts';
@@ -25,8 +35,10 @@ import { ScannedTable } from '../scanned-table.ts';
 import { type ScanChoices, SqlInputs } from './scan-choices.ts';
 import type { LogicalQuery, Resources } from './statistics.ts';
 
+/** The root of a physical plan, with the logical plan that it implements. */
 export type Rooted = { readonly root: PhysicalPlan['root']; readonly logical: QueryPlan };
 
+/** Resolves each scan of a plan against the catalog. */
 export function tablesOf(
   { lookup, nowNanos }: LogicalQuery,
   { scans }: QueryPlan,
@@ -34,6 +46,10 @@ export function tablesOf(
   return scans.map((scan) => new ScannedTable(scan, lookup, nowNanos));
 }
 
+/**
+ * Returns the root above the given operators. It is an `output` if ordered operators leave nothing
+ * for SQL to do. Returns undefined if SQL needs rows that other members have sent only as groups.
+ */
 export function sqlOver(
   { aggregates, promql }: { aggregates: readonly Aggregate[]; promql: readonly Promql[] },
   query: LogicalQuery,
@@ -43,6 +59,7 @@ export function sqlOver(
   const all = aggregates.flatMap((each) => [each, ...subqueriesOf(each)]);
   const running = new Set(all.map(({ input }) => input.scanId));
   const logical = sqlPlan(query.plan, query, { running, exactScans: true });
+  // Scans with a kernel are read by aggregates, and those with `seriesFilters` by PromQL.
   const tables = tablesOf(query, logical).filter(
     ({ plan }) => !(plan.kernel || plan.seriesFilters),
   );
@@ -60,7 +77,8 @@ export function sqlOver(
   const banded = withBandJoins(rest, query, read.requestedRows);
   const passes = passesOf(banded, query, read.requestedRows, engineBytesMax);
   const text = withRelations(lowerQuery(banded, query, passes), read.relations);
-  // Changing the number of the engine's threads would wait for a scan that is fetching objects.
+  // A scan that fetches objects while SQL runs counts as large from the start, because a later
+  // change of DuckDB's thread count would have to wait for it.
   const isStreamed = read.operators.some((each) => 'streamedRows' in each);
   const isLarge = read.rows >= thresholds.largeSqlRowsMin || isStreamed;
   const threadBytes = threadBytesOf(logical, read.rewrittenRows) + read.rowGroupBytes;
@@ -68,7 +86,10 @@ export function sqlOver(
   return { logical, root: { kind: 'sql', text, inputs, isLarge, threadBytes } };
 }
 
-/** Chooses the ordered operators. Returns them with the plan and the tables that are left for SQL. */
+/**
+ * Chooses the ordered operators. Returns them (`ordered`) with the plan (`rest`) and the tables
+ * (`unread`) that are left for SQL.
+ */
 function withOrdered(
   logical: QueryPlan,
   tables: readonly ScannedTable[],
@@ -98,7 +119,10 @@ function recordOrdered(operator: Operator, fastPaths: FastPaths): void {
   for (const input of inputsOf(operator)) recordOrdered(input, fastPaths);
 }
 
-/** Returns the windows and groupings that are too large for the engine to compute at once. */
+/**
+ * Finds the windows and groupings that are too large for DuckDB's memory, and plans how to compute
+ * each in several passes.
+ */
 function passesOf(
   { relation }: QueryPlan,
   { fastPaths }: LogicalQuery,
@@ -131,6 +155,7 @@ const LOWERED_TO_JOINS: ReadonlySet<Relation['kind']> = new Set([
   'window',
 ]);
 
+/** Whether the generated SQL may contain a join, including those that stand for other relations. */
 function mayJoin({ relation }: QueryPlan): boolean {
   let found = false;
   walk(relation, {

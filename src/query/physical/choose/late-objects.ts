@@ -1,6 +1,12 @@
 /**
- * Lets a scan read objects from the column cache although late rows overlap them. It skips the rows
- * that were written again, and only these stay in the overlap (scan/read/rewritten-rows.ts).
+ * Keeps a few late rows from forcing the deduplication of a whole object (a Parquet file).
+ * aggregate-sources.ts and choose-search.ts use it.
+ *
+ * A *late row* was written after an object with its time had been sealed, so it may be a newer
+ * version of one of the object's rows. Both then belong to an *overlap*, all of whose rows are
+ * normally merged by version. If the object's columns are in the column cache, it is instead
+ * scanned like any other object, but without the rows that were written again. Only those rows stay
+ * in the overlap (scan/read/rewritten-rows.ts).
  */
 import {
   columnsIn,
@@ -16,14 +22,15 @@ import type { ColumnScan } from './scan-caches.ts';
 import type { TableScan } from './table-scan.ts';
 
 export interface SeparatedSources {
-  /** The objects that have left their overlaps follow the others. */
+  /** The sources, in which objects that were taken out of overlaps are appended to `objects`. */
   readonly sources: TileSources;
-  /** Describes each of `sources.objects`. */
+  /** The split of each of `sources.objects`, in the same order, with its cached columns. */
   readonly objects: readonly ObjectSplit[];
   /** The overlapped objects that can be read in this way whenever their columns are cached. */
   readonly suitable: readonly TileObject[];
 }
 
+/** Takes the objects out of each overlap in which all of them are suitable and cached. */
 export function separateLateObjects(
   sources: TileSources,
   columns: ColumnScan,
@@ -51,7 +58,10 @@ export function separateLateObjects(
   return { sources: { ...sources, objects: all, overlaps }, objects, suitable };
 }
 
-/** Each statement matches all series of the object, and copies the rows that were written again. */
+/**
+ * Whether an object may be separated from its late rows. Every statement then compares all its
+ * series with theirs, and copies the rows that were written again, so both must be few.
+ */
 function suits(
   object: TileObject,
   lateRows: number,

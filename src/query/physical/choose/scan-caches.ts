@@ -1,4 +1,13 @@
-/** Finds the objects of one scan in the column cache, and notes what both caches lack. */
+/**
+ * Connects the planning of one statement to the two caches of objects (Parquet files):
+ *
+ *     column cache   single columns of an object, for scans that read most of its rows
+ *     object cache   an object decoded by series, for scans that need few series or times
+ *
+ * It looks up the columns that are cached, and decides which cache should load each object for
+ * later statements. It loads nothing itself, but records the requests in `Needs`, which
+ * query/execute/prepare/claim-needs.ts passes on to the caches.
+ */
 
 import type { FastPaths } from '../../../base/fast-paths.ts';
 import { type columnRequest, isDecodable, type ObjectSplit } from '../../../operators/api.ts';
@@ -10,10 +19,11 @@ import type { ScanSplits } from '../scan-splits.ts';
 import type { ScannedTable } from '../scanned-table.ts';
 import type { Needs, Resources } from './statistics.ts';
 
-/** A scan that can read columns. */
+/** A scan that can use the column cache. */
 export interface ColumnScan {
   readonly scanned: ScannedTable;
   readonly splitter: ScanSplits;
+  /** Lists the columns that the scan needs of an object. */
   readonly columnsOf: ReturnType<typeof columnRequest>;
   /** Whether it needs only the newest or oldest rows of each series. */
   readonly isByTime: boolean;
@@ -30,7 +40,9 @@ export class ScanCaches {
     this.#fastPaths = fastPaths;
   }
 
-  /** Describes objects with the columns that are cached. */
+  /**
+   * Returns a split (the scan's input) for each object, with those of its columns that are cached.
+   */
   sources(objects: readonly TileObject[], scan: ColumnScan): readonly ObjectSplit[] {
     const sources = scan.splitter.objects(objects);
     const cache = this.#columns;
@@ -42,15 +54,16 @@ export class ScanCaches {
     });
   }
 
-  /** Records the fast paths of sources that are going to be scanned. */
+  /** Records, for EXPLAIN, whether these splits are read from the column cache or from files. */
   recordUse(sources: readonly ObjectSplit[]): void {
     if (sources.some(({ cached }) => cached)) this.#fastPaths.recordUse('column_cache');
     if (sources.some(({ isCached }) => !isCached)) this.#fastPaths.recordUse('file_kernels');
   }
 
   /**
-   * Requests each object from the cache that suits it. Those with late rows are deduplicated by
-   * series, unless they have too many to be decoded, or are `suitable` for late-objects.ts.
+   * Requests each object from the cache that suits the scan. An object that needs deduplication
+   * goes to the object cache, because that is done series by series. It goes to the column cache
+   * only if it cannot be decoded by series, or is `suitable` for late-objects.ts.
    */
   request(scan: ColumnScan, sources: TileSources, suitable: readonly TileObject[]): void {
     const { scanned, isByTime } = scan;
@@ -82,13 +95,17 @@ export class ScanCaches {
     this.#needs.wantedSeries.push({ scanned, objects });
   }
 
-  /** A fallback to SQL must not count as a further request. */
+  /**
+   * Whether this scan has been counted. The caches load what is requested repeatedly, so a scan
+   * that is planned a second time, for SQL or after an operator gave up, must not count twice.
+   */
   #hasRequested({ plan }: ScannedTable): boolean {
     const { wantedSeries } = this.#needs;
     const isCounted = wantedSeries.some(({ scanned }) => scanned.plan.scan === plan.scan);
     return this.#resources.hasGivenUp === true || isCounted;
   }
 
+  /** The column cache, or undefined if this statement cannot use it. */
   get #columns() {
     const { objectCache, readsFragments } = this.#resources;
     return readsFragments && this.#fastPaths.allows('column_cache')

@@ -1,10 +1,24 @@
 /**
- * Chooses the operators that read each scan of one statement.
+ * Chooses the operators that read each table scan of one statement. choose-plan.ts creates one
+ * ScanChoices for the statement, and calls the method that matches what consumes each scan:
  *
- *     sources ─┬ for a kernel ─► an aggregate (choose-aggregate.ts)
- *              ├ in memory ────► a scan, for SQL or for the output
- *              ├ few rows ─────► the same, with an exchange that searches the objects
- *              └ objects too ──► a relation of several branches, for SQL (table-relation.ts)
+ *     method        consumer                    result
+ *     aggregate()   a GROUP BY without SQL      an aggregate (choose-aggregate.ts)
+ *     rows()        the client, without SQL     a scan, perhaps with a search (choose-search.ts)
+ *     bySeries()    windows and ASOF joins      ordered operators (choose-by-series.ts)
+ *     series()      PromQL and remote read      a scan that is read one series at a time
+ *     forSql()      DuckDB                      a scan, or a SQL relation (table-relation.ts)
+ *
+ * The first three may decline by returning undefined, and the caller then falls back to forSql().
+ * Along the way, the class collects what the plan reads (`scans`, `bytes`) and what has to be
+ * pinned or should be cached (`needs`).
+ *
+ * The *sources* of a scan are what pruning has left of its table: rows in memory (recent, *hot*
+ * rows and cached objects), uncached *objects* (Parquet files), and *overlaps*, which are sets of
+ * sources that may hold versions of the same row. A *split* is a source in the form that an
+ * operator reads. A *kernel* is a filter with a GROUP BY that runs in one pass. A *search* has
+ * other threads find the few rows that a scan needs, and an *exchange* is the operator that
+ * collects their results.
  */
 
 import { assertDefined } from '../../../base/assert.ts';
@@ -51,7 +65,7 @@ import type { TableScan } from './table-scan.ts';
 /** DuckDB may read this many files itself, however little memory it has. */
 const SQL_FILES_MIN = 1000;
 
-/** A scan, with the figures of its choice that the operators do not show. */
+/** A scan with its sources, and with counts for EXPLAIN that its operators do not show. */
 export interface ChosenScan extends OpenScan {
   /** Cached objects that SQL reads from their files, because it needs most of their rows. */
   readonly asFiles?: number;
@@ -59,6 +73,7 @@ export interface ChosenScan extends OpenScan {
   readonly unread?: number;
 }
 
+/** Facts about the whole statement that affect how SQL should read a scan. */
 export interface StatementShape {
   /** Whether it sorts all its rows. */
   readonly isSorted: boolean;
@@ -68,19 +83,24 @@ export interface StatementShape {
   readonly isUnjoined: boolean;
 }
 
-/** What SQL reads, apart from the groups of aggregates. */
+/**
+ * Collects the inputs of a statement's SQL, other than aggregates, and the estimates of their size.
+ * ScanChoices.forSql() adds to it, and choose-sql.ts builds the `sql` operator from it.
+ */
 export class SqlInputs {
   readonly operators: SqlInput[] = [];
-  /** The relations of the scans that also read objects, by scan id. */
+  /** The SQL that replaces each scan which has objects or overlaps, by scan id. */
   readonly relations = new Map<number, SqlTemplate>();
-  /** An upper bound on all rows, and the estimated rows of each scan. */
+  /** An upper bound on the rows of all inputs, which decides whether SQL uses all cores. */
   rows = 0;
+  /** The estimated rows of each scan, by scan id. */
   readonly requestedRows = new Map<number, number>();
-  /** The hot rows that it deduplicates against other sources. */
+  /** The hot rows that SQL has to deduplicate against other sources. */
   rewrittenRows = 0;
-  /** The memory in which one thread of the engine reads the largest row group. */
+  /** The memory that one thread of DuckDB needs to read the largest row group. */
   rowGroupBytes = 0;
 
+  /** Adds the result of windows or ASOF joins that run outside of SQL. */
   addOrdered(operator: BySeries): void {
     this.operators.push(operator);
     if (operator.output.kind === 'groups') return;
@@ -93,6 +113,7 @@ export class SqlInputs {
 export class ScanChoices {
   /** Bytes that the statement reads at most. */
   bytes = 0;
+  /** The scans that have been opened, by scan id. */
   readonly scans = new Map<number, ChosenScan>();
   readonly needs: Needs = {
     pinned: [],
@@ -113,18 +134,27 @@ export class ScanChoices {
     this.#caches = new ScanCaches(resources, this.needs, fastPaths);
   }
 
-  /** Returns undefined if SQL should read the rows instead. */
+  /**
+   * Returns the aggregate that runs the scan's kernel, or undefined if SQL should read the rows.
+   * `direct` is present if the groups can go to the client without SQL.
+   */
   aggregate(scanned: ScannedTable, direct?: DirectResult): Aggregate | undefined {
     const choice = this.#aggregate(scanned, chooseAggregate, direct);
     return choice && this.#accept(choice);
   }
 
-  /** The same inside a subplan. The scan need not have a kernel. */
+  /**
+   * Like aggregate(), inside a subplan (one process's portion of a query), where there are no
+   * exchanges. Returns undefined if the scan has no kernel that can run on a portion of its rows.
+   */
   undivided(scanned: ScannedTable): Aggregate | undefined {
     return scanned.divisibleKernel && this.#aggregate(scanned, undividedAggregate)?.operator;
   }
 
-  /** The same for a kernel with semi-joins, which runs only if those of its sub-queries do. */
+  /**
+   * Like aggregate(), for a kernel with `IN (SELECT …)` conditions, whose scans are `subqueries`.
+   * Returns undefined unless the kernel and all its sub-queries can run as aggregates.
+   */
   joined(scanned: ScannedTable, subqueries: readonly ScannedTable[]): Aggregate | undefined {
     const choices = [scanned, ...subqueries].flatMap(
       (each) => this.#aggregate(each, joinedAggregate) ?? [],
@@ -146,6 +176,7 @@ export class ScanChoices {
     if (!this.#mayRead(sources)) return undefined;
     const columns = scanned.directColumns(direct);
     const requested = { columns, filter: scanned.filtersOf(direct.filters), top };
+    // Without a limit that the scan can apply (`top`), an ORDER BY has to sort all rows.
     const isSorted = direct.result.order.length > 0 && top === undefined;
     const search = isSorted ? undefined : this.#search(scan, requested, { hasSql: false });
     if (search === undefined && !this.#isInMemory(scan)) return undefined;
@@ -154,10 +185,14 @@ export class ScanChoices {
     return this.#scan(scanned, search?.left ?? sources, requested, search?.exchanges);
   }
 
-  /** `tables` are those of the planned tree. Returns undefined if SQL should read their rows. */
+  /**
+   * Returns the operator for windows and ASOF joins, or undefined if SQL should compute them.
+   * `tables` are the scans of the planned tree, from left to right.
+   */
   bySeries(planned: PlannedBySeries, tables: readonly ScannedTable[]): BySeries | undefined {
     const scans = tables.map((each) => ({ ...this.#tableScan(each), ...this.open(each) }));
     if (!scans.every(({ sources }) => this.#mayRead(sources))) return undefined;
+    // This is called for its side effect: it requests the uncached objects from the cache.
     for (const scan of scans) this.#isInMemory(scan);
     const operator = chooseBySeries(planned, scans, this.#resources);
     if (operator?.gathered) this.#fastPaths.recordUse('parallel_scan');
@@ -166,7 +201,7 @@ export class ScanChoices {
     return operator;
   }
 
-  /** Returns a scan that is read by series. */
+  /** Returns the scan of a PromQL or remote-read selector, which is read one series at a time. */
   series(scanned: ScannedTable): Omit<SeriesScan, keyof MetricMapping> {
     const { sources } = this.open(scanned);
     const { scan: scanId, seriesFilters = [] } = scanned.plan;
@@ -183,8 +218,8 @@ export class ScanChoices {
   }
 
   /**
-   * Adds a scan whose rows SQL reads. Returns false if other members have sent groups instead of
-   * some of the rows.
+   * Adds the inputs by which SQL reads the rows of a scan to `sql`. Returns false if that is
+   * impossible, because other members of the cluster have sent groups instead of their rows.
    */
   forSql(scanned: ScannedTable, sql: SqlInputs, shape: StatementShape): boolean {
     const { scan: scanId, top, filters } = scanned.plan;
@@ -195,6 +230,7 @@ export class ScanChoices {
     const sources = search?.left ?? this.#withFiles(scan);
     if (filters && (search || inMemoryOf(sources).length > 0))
       this.#fastPaths.recordUse(top ? 'top_rows' : 'scan_filters');
+    // A scan for the newest or oldest rows passes on so few from memory that they are not counted.
     const hot = isTopByTime(top) ? [] : inMemoryOf(sources).map(({ statistics }) => statistics);
     sql.rows += rowsOf([...hot, ...uncachedOf(sources)]);
     const stored = sumOf(uncachedOf(sources), (object) => requestedRows(object, scanned.request));
@@ -209,7 +245,10 @@ export class ScanChoices {
     return true;
   }
 
-  /** A scan has the same sources if SQL reads it after all. */
+  /**
+   * Returns the sources of a scan. The first call takes them from the snapshot and adds their size
+   * to `bytes`. Later calls, as in a fallback to SQL, return the same sources.
+   */
   open(scanned: ScannedTable): OpenScan {
     const earlier = this.scans.get(scanned.plan.scan);
     if (earlier !== undefined) return { ...earlier, scanned };
@@ -221,13 +260,15 @@ export class ScanChoices {
       this.bytes += (object ?? statistics).bytes;
     for (const { bytes } of uncachedOf(sources)) this.bytes += bytes;
     if (lookups === undefined || lookups.rows.size === 0) return scan;
-    // Objects with few series are looked up only because they are remote and not cached yet.
+    // Some objects were read through their series indexes. If all have few series, that was done
+    // only because they are remote and not cached yet, so the cache should load them.
     const lookedUp = [...lookups.rows.keys()];
     if (!lookedUp.some((object) => this.#resources.seriesLookups?.hasManySeries(object)))
       this.#caches.requestSeries(scanned, [...lookedUp, ...hotAndSealed(sources).objects]);
     return scan;
   }
 
+  /** Opens the scan, and calls `choose`, one of the functions of choose-aggregate.ts. */
   #aggregate<Mode>(
     scanned: ScannedTable,
     choose: (open: OpenScan, scan: StatementScan) => AggregateChoice<Mode> | undefined,
@@ -245,6 +286,7 @@ export class ScanChoices {
     });
   }
 
+  /** Commits to an aggregate: the objects that it does not read are taken out of `bytes`. */
   #accept<Mode>({ operator, unread }: AggregateChoice<Mode>): Aggregate<Mode> {
     const { scanId } = operator.input;
     if (unread.size > 0)
@@ -253,7 +295,10 @@ export class ScanChoices {
     return operator;
   }
 
-  /** Returns exchanges that search the scan, if that pays off, and the sources that remain. */
+  /**
+   * Returns the exchanges that search the scan, and the sources that they leave to the caller,
+   * which are overlaps only. Returns undefined if a search is not worthwhile.
+   */
   #search(
     { scanned, sources }: OpenScan,
     requested: RequestedRows,
@@ -266,14 +311,18 @@ export class ScanChoices {
     return { exchanges, left: { ...sources, inMemory: [], objects: [], overlaps } };
   }
 
-  /** Returns the sources for SQL, which reads some cached objects faster from their files. */
+  /**
+   * Returns the sources as SQL should read them. A cached object is treated as uncached if DuckDB
+   * reads its file faster than it could receive the rows from memory. Uncached objects for which
+   * the opposite holds are requested from the cache.
+   */
   #withFiles(scan: OpenScan): TileSources {
     const { scanned, sources: found } = scan;
     const { scan: scanId, top } = scanned.plan;
     const { thresholds, magnetic } = this.#resources;
     const isFile = (object: TileObject): boolean =>
       top === undefined && isQuickerAsFile(object, scanned, thresholds);
-    // Cached objects that may overlap hot rows are deduplicated in memory.
+    // Cached objects inside overlaps are not considered, because they are deduplicated in memory.
     const files = found.inMemory.flatMap((source) => {
       const { object } = source;
       if (object === undefined || top || !magnetic.hasBeenRead(object)) return [];
@@ -287,7 +336,10 @@ export class ScanChoices {
     return sources;
   }
 
-  /** `found` receives the rows of searches. */
+  /**
+   * Adds a scan that has objects or overlaps. It becomes a UNION ALL with one branch for each kind
+   * of source. `found` is the scan that returns the rows of a search, if there is one.
+   */
   #addRelation(
     { scanned, sources }: OpenScan,
     sql: SqlInputs,
@@ -336,8 +388,8 @@ export class ScanChoices {
   }
 
   /**
-   * Returns a scan of the rows that exist in several versions, if all of their sources are in
-   * memory. It finds the newest versions far faster than SQL.
+   * Returns a scan that deduplicates the overlaps, if all their sources are in memory. It finds the
+   * newest versions far faster than SQL's join, which is used otherwise.
    */
   #mergedVersions(scanned: ScannedTable, all: TileSources): Scan | undefined {
     if (all.overlaps.length === 0 || !this.#mayRead(all)) return undefined;
@@ -346,6 +398,7 @@ export class ScanChoices {
     return this.#scan(scanned, sources, { columns: scanned.columns, ...scanned.narrowing });
   }
 
+  /** Builds a scan operator. It does not read uncached `objects`, which the caller has to cover. */
   #scan(
     scanned: ScannedTable,
     { inMemory, overlaps }: TileSources,
@@ -360,8 +413,14 @@ export class ScanChoices {
   }
 
   /**
-   * DuckDB reads files itself only if it needs them all or has them, and they can be pinned
-   * together. It also needs memory for each file, which it cannot spill.
+   * Whether a scan operator should fetch the objects one by one and pass their rows to SQL. The
+   * alternative, DuckDB's read_parquet(), needs all files on the local disk before it starts. So
+   * objects are streamed in these cases:
+   *
+   * - The SQL is a subplan, which may run in another process and cannot name local files.
+   * - The files are too many. DuckDB needs memory for each, which it cannot spill.
+   * - A LIMIT will probably end the scan before the remote files are needed.
+   * - The disk cache cannot hold all files of the statement at once.
    */
   #streams(objects: readonly TileObject[], isLimited: boolean): boolean {
     const { magnetic, subplan, engineBytesMax = Infinity } = this.#resources;
@@ -373,7 +432,10 @@ export class ScanChoices {
     return !magnetic.fits([...this.needs.pinned.map(({ object }) => object), ...objects]);
   }
 
-  /** Whether a thread may read the sources itself, which includes deduplicating their rows. */
+  /**
+   * Whether an operator may read the sources. It may not if they need deduplication, and a hint has
+   * reserved that for SQL.
+   */
   #mayRead({ overlaps }: TileSources): boolean {
     return overlaps.length === 0 || this.#fastPaths.allows('memory_deduplication');
   }
@@ -385,6 +447,7 @@ export class ScanChoices {
     return false;
   }
 
+  /** Bundles what the other files of this directory need to know about one scan. */
   #tableScan(scanned: ScannedTable): TableScan {
     const resources = this.#resources;
     return {

@@ -1,4 +1,11 @@
-/** Divides the objects of a scan among the processes of a cluster. */
+/**
+ * Decides whether the objects (Parquet files) of a scan are worth distributing over the processes
+ * of a cluster, and assigns them to processes. Aggregates, searches and subplans all use it.
+ *
+ * A *reader* is a process that reads objects for others, and `Sharing` lists the readers. A *share*
+ * has the objects of one *fragment*, the unit of work that is sent to a reader. Work is measured in
+ * *cells*, the values that have to be decoded.
+ */
 import { sumOf } from '../../../base/numbers/arithmetic.ts';
 import {
   cachedBytes,
@@ -20,9 +27,11 @@ import type { TableScan } from './table-scan.ts';
 /** The objects of one fragment. */
 export interface ObjectShare {
   readonly splits: readonly ObjectSplit[];
+  /** The process that is asked first. It is absent if the fragment runs in this process. */
   readonly reader?: string;
 }
 
+/** Estimates the work of decoding the time and the scan's measures from all rows of the objects. */
 export function cellsOf(objects: readonly TileObject[], { measures }: ScannedTable): number {
   return sumOf(objects, (object) =>
     cachedCells({ rows: object.rows, columns: columnsIn(object, measures) }),
@@ -40,7 +49,11 @@ export function isSelective(
   );
 }
 
-/** Returns undefined unless there are other processes, and the objects are worth their while. */
+/**
+ * Returns the cluster's `Sharing` if the objects should be distributed, and otherwise undefined.
+ * That takes other processes, more work than `fragmentsMin` fragments hold, and a scan that does
+ * not skip most rows.
+ */
 export function sharingOf(
   objects: readonly TileObject[],
   scanned: ScannedTable,
@@ -52,7 +65,10 @@ export function sharingOf(
   return hasOthers && !isSelective(objects, { scanned, thresholds }) ? sharing : undefined;
 }
 
-/** Describes objects with the cache in which their readers keep them. */
+/**
+ * Returns a split (the scan's input) for each object, which tells its reader in which cache to keep
+ * it. `reads` says which forms the operator can use: decoded by series, packed columns, or both.
+ */
 export function cacheableSplits(
   objects: readonly TileObject[],
   { scanned, resources, splitter, thresholds, fastPaths, textBytesMax }: TableScan,
@@ -78,7 +94,7 @@ export function cacheableSplits(
   });
 }
 
-/** A share with several objects has at most `cellsMax` cells. */
+/** Divides objects into shares. A share with several objects has at most `cellsMax` cells. */
 export function shareObjects(
   splits: readonly ObjectSplit[],
   sharing: Pick<Sharing, 'readers' | 'cellsMax'>,
@@ -92,6 +108,11 @@ export function shareObjects(
   });
 }
 
+/**
+ * Assigns each piece of work to a reader, mostly by the hash of its key, so that the same reader
+ * finds it in its caches next time. Each reader's pieces are then packed into shares of at most
+ * `cellsMax` cells; a larger piece has a share of its own.
+ */
 export function shareWork<Piece extends { readonly key: string; readonly cells: number }>(
   work: readonly Piece[],
   sharing: Pick<Sharing, 'readers' | 'cellsMax'>,

@@ -1,4 +1,15 @@
-/** What the choice of a physical plan may know, and what the plan then needs. */
+/**
+ * Defines the inputs and the side results of physical planning (choose-plan.ts):
+ *
+ *     LogicalQuery   what to compute
+ *     Statistics     the data that the statement's snapshot has for each scan
+ *     Resources      the memory, caches, threads and other processes that are available
+ *     Needs          what the caller has to pin for the plan, and what it should have cached
+ *
+ * An *object* is a Parquet file of sealed rows, and *hot rows* are the recent ones in memory. A
+ * *fragment* is a part of a plan that another thread or process runs, below an *exchange* operator.
+ * A *subplan* is a fragment that runs SQL or PromQL on a portion of the rows.
+ */
 
 import type { TableId } from '../../../base/brand.ts';
 import type { TableEntry } from '../../../catalog/api.ts';
@@ -22,7 +33,7 @@ import type { ScannedTable } from '../scanned-table.ts';
 export interface LogicalQuery extends PlanContext {
   readonly plan: QueryPlan;
   readonly lookup: CatalogLookup;
-  /** Its reads by series, whose scans are also among those of the plan. */
+  /** Its PromQL queries or remote reads. Their scans are also among those of `plan`. */
   readonly metrics?: readonly PlannedMetrics[];
 }
 
@@ -35,18 +46,23 @@ export interface Statistics {
   /** Returns the groups that other members have sent instead of their hot rows. */
   remoteGroups(scanId: number): readonly Uint8Array[] | undefined;
   /**
-   * Present if the query may have subplans. If they are divided by a key, it may have the values of
-   * that key in evenly spaced rows.
+   * Present only if the query may have subplans. If these divide the rows by a key column, it has
+   * the values of that column in evenly spaced rows. It is empty if no sample is needed or
+   * available.
    */
   readonly keySample?: readonly string[] | undefined;
-  /** The id differs for each run of an UNLOAD. */
+  /** Present for UNLOAD. The id differs for each run. */
   readonly unload?: { readonly files: FilesTask; readonly id: string } | undefined;
 }
 
+/** A scan with the sources that pruning has left of its table. */
 export interface OpenScan {
   readonly scanned: ScannedTable;
   readonly sources: TileSources;
-  /** Present if the last-value cache replaces objects. Returns whether it replaces this one. */
+  /**
+   * Present if the last-value cache, which has the newest row of each series, is read instead of
+   * objects. Returns whether the given object is one of them.
+   */
   readonly isReplaced?: ((object: TileObject) => boolean) | undefined;
   /** Present if the last-value cache could have replaced objects, but does not have their rows. */
   readonly wantedLastValues?: LastValuesRequest | undefined;
@@ -72,9 +88,12 @@ export interface Resources {
   readonly readsFragments?: boolean;
   /** Query workers that read fragments in parallel. Without them, one thread reads everything. */
   readonly readers?: LocalReaders | undefined;
-  /** Present while a subplan is chosen. It reads about this share of the object with a key. */
+  /**
+   * Present while the operators of a subplan are chosen. shareOf() estimates the share of an
+   * object's rows that the subplan reads, given the object's key in the store.
+   */
   readonly subplan?: { shareOf(key: string): number };
-  /** Whether an operator of an earlier plan has given up. */
+  /** Whether an operator of an earlier plan for this statement has exceeded a limit at run time. */
   readonly hasGivenUp?: boolean;
 }
 
@@ -90,12 +109,13 @@ export interface LocalReaders {
  * cheaper.
  */
 export interface Needs {
-  /** What DuckDB reads itself, which must be readable before it starts. */
+  /** The files that DuckDB reads itself. They must be on the local disk before it starts. */
   readonly pinned: FileRead[];
-  /** Whether it has the addresses of cached columns. */
+  /** Whether the plan may hold addresses of cached columns, whose memory must then be pinned. */
   readsColumns: boolean;
-  /** What each scan would have liked to find in the column cache, and in the object cache. */
+  /** The columns that each scan requests from the column cache, for later statements. */
   readonly wantedColumns: (readonly ColumnRequest[])[];
+  /** The objects that each scan requests from the object cache, which decodes them by series. */
   readonly wantedSeries: {
     readonly scanned: ScannedTable;
     readonly objects: readonly TileObject[];

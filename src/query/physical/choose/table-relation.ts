@@ -1,19 +1,22 @@
 /**
- * Generates the SQL relation for a scan that reads more than in-memory tiles:
+ * Generates the SQL by which DuckDB reads one table scan whose rows are in several places.
+ * scan-choices.ts calls it if a scan has more than plain rows in memory:
  *
- *     SELECT time AS c1, d0 AS c2 FROM (SELECT time, d0 FROM <scan 4>)            hot rows
+ *     SELECT time AS c1, d0 AS c2 FROM (SELECT time, d0 FROM <scan 4>)            rows in memory
  *     UNION ALL
  *     SELECT time AS c1, d0 AS c2 FROM (SELECT … FROM read_parquet([…]) …)        objects
  *     UNION ALL
  *     SELECT time AS c1, d0 AS c2 FROM (… highest version of each key …)          overlaps
  *
- * If all sources of the overlaps are in memory, the thread that opens the tiles deduplicates them,
- * and they become a scan like the first branch.
+ * `<scan 4>` is a *slot*: a placeholder for the rows of a scan operator. *Objects* are Parquet
+ * files, and an *overlap* is a set of sources that may hold versions of the same row.
  *
- * If the disk cache has no room for the objects, streamed scans take the place of read_parquet().
+ * If all sources of the overlaps are in memory, the caller passes a scan that deduplicates them
+ * (`decided`), and they become a branch like the first. If the objects are to be fetched one by one
+ * (`streamed`), a scan operator takes the place of read_parquet().
  *
- * Inside the branches, columns have the magnetic store's names. The relation's output columns have
- * the names assigned by lowering.
+ * Inside the branches, columns have the names that they have in objects. The relation's output
+ * columns have the names that the rest of the generated SQL uses.
  */
 
 import { sumOf } from '../../../base/numbers/arithmetic.ts';
@@ -55,10 +58,17 @@ export interface RelationRequest {
   /** The columns of the relation, in order; at least one. */
   readonly columns: readonly OutputColumn[];
   readonly sources: TileSources;
-  /** Scans of further rows, which have the relation's columns and ids of their own. */
+  /**
+   * Scans of further rows that need no deduplication in SQL, such as the results of a search. They
+   * have the relation's columns, and scan ids of their own.
+   */
   readonly decided?: readonly Scan[];
+  /** The requested times and series. */
   readonly rows: RowBounds;
-  /** Leaves out hot rows that cannot replace any others. */
+  /**
+   * A filter and a limit for scan operators. They are not applied inside overlaps, where a row that
+   * fails the filter may still replace one that passes.
+   */
   readonly narrowing?: Pick<Scan, 'filter' | 'top'>;
   /** Whether deduplication finishes, and frees its memory, before its rows are passed on. */
   readonly isStaged?: boolean;
@@ -69,6 +79,7 @@ export interface RelationRequest {
   /** Whether the statement joins nothing. */
   readonly isUnjoined?: boolean;
   readonly magnetic: Pick<MagneticStore, 'readable'>;
+  /** Returns an unused id for the scan operator of a branch. */
   readonly newScanId: () => number;
 }
 
@@ -82,6 +93,7 @@ class RelationBuilder {
   readonly inputs: Scan[] = [];
   readonly files: FileRead[] = [];
   readonly #request: RelationRequest;
+  /** What each output column holds, in the terms of the magnetic store. */
   readonly #held: readonly ColumnContent[];
 
   constructor(request: RelationRequest) {
@@ -105,6 +117,7 @@ class RelationBuilder {
     return branches;
   }
 
+  /** Wraps a branch in a SELECT that renames its columns to those of the relation. */
   #named(relation: string): string {
     const items = this.#request.columns.map(
       ({ name }, at) => `${objectColumn(this.#held[at] as ColumnContent).name} AS ${name}`,
@@ -113,9 +126,12 @@ class RelationBuilder {
   }
 
   /**
-   * Deduplicates all overlaps together, because each join has buffers that DuckDB cannot spill. A
-   * row is in one tile and in at most one object. So all objects form the first source, and the
-   * n-th generations of all tiles form one further source.
+   * Returns the branch that keeps the newest version of each row of the overlaps.
+   *
+   * It deduplicates all overlaps together, because each join has buffers that DuckDB cannot spill.
+   * That is possible because a row belongs to one tile (a partition of the table), and is in at
+   * most one object. So all objects form the first input of the join, and the n-th generations
+   * (memtables) of all tiles form one further input.
    */
   #merged(overlaps: readonly Overlap[]): string {
     const dimensions = this.#request.table.schema.dimensions.map(
@@ -153,6 +169,7 @@ class RelationBuilder {
     return `WITH newest AS MATERIALIZED (${merged}) SELECT * FROM newest`;
   }
 
+  /** Adds a scan operator for rows in memory, and returns the SELECT that reads it. */
   #hot(
     snapshots: readonly TileSnapshot[],
     held: readonly ColumnContent[],
@@ -164,6 +181,7 @@ class RelationBuilder {
     return scanRelation(scan, scanSlot(scan.scanId));
   }
 
+  /** Adds a scan operator that fetches the objects one by one, and returns its SELECT. */
   #streamed(
     objects: readonly TileObject[],
     held: readonly ColumnContent[],
@@ -182,6 +200,10 @@ class RelationBuilder {
     return scanRelation(scan, scanSlot(scan.scanId));
   }
 
+  /**
+   * Returns the SELECT that reads uncached objects, or undefined if there are none. `expectsAll` is
+   * set if they are an input of the deduplicating join.
+   */
   #objects(
     objects: readonly TileObject[],
     columns: readonly ColumnContent[],
@@ -222,6 +244,7 @@ function distinctMeasures(held: readonly ColumnContent[]): readonly ColumnConten
   return [...byName.values()];
 }
 
+/** Whether these rows in memory come from an object, and not from a generation. */
 function isSealed({ object, isLookedUp }: Overlap['inMemory'][number]): boolean {
   return object !== undefined || isLookedUp === true;
 }

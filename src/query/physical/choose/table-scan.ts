@@ -1,4 +1,7 @@
-/** The context in which the operators of one scan are chosen. */
+/**
+ * Defines the context that scan-choices.ts passes to the other files of this directory when they
+ * choose the operators for one scan of a table.
+ */
 
 import { assertDefined } from '../../../base/assert.ts';
 import type { FastPaths } from '../../../base/fast-paths.ts';
@@ -18,14 +21,19 @@ import type { Resources } from './statistics.ts';
 export interface TableScan {
   readonly scanned: ScannedTable;
   readonly resources: Resources;
+  /** The size of the strings in large columns that may be decoded for one object (Parquet file). */
   readonly textBytesMax: number;
+  /** The memory limit of a query worker, or undefined if there is none. */
   readonly engineBytesMax: number | undefined;
   readonly thresholds: Thresholds;
+  /** Says which optimisations the statement allows, and records those that it uses. */
   readonly fastPaths: FastPaths;
+  /** Turns the scan's sources into splits, the inputs of operators. */
   readonly splitter: ScanSplits;
   readonly caches: ScanCaches;
 }
 
+/** A scan with a kernel: a filter and a GROUP BY that can run in one pass, without SQL. */
 export interface KernelScan extends TableScan {
   readonly kernel: ScanKernel;
 }

@@ -1,12 +1,14 @@
 /**
- * Answers EXPLAIN and EXPLAIN ANALYZE, which are extensions of Timestream's language. The result
- * has one column, `Query Plan`, with these lines:
+ * Formats the result of EXPLAIN and EXPLAIN ANALYZE, which are extensions of Timestream's language.
+ * query/execute/ calls it once the physical plan is chosen, or with ANALYZE once it has run. The
+ * result has one column, `Query Plan`, with these lines:
  *
- *   the tree of the logical plan
- *   the tree of operators, with ANALYZE also their rows, bytes and times (print-operators.ts)
- *   what each scan reads after pruning
- *   the fast paths that the statement takes, and those that a hint has disabled
- *   with ANALYZE: the time of each step, and the number of rows and pages (analysis.ts)
+ * - the tree of the logical plan
+ * - the tree of operators, with ANALYZE also their rows, bytes and times (print-operators.ts)
+ * - what each scan reads after pruning (scan-report.ts)
+ * - the fast paths (optimisations) that the statement takes, and those that a hint has disabled
+ * - with ANALYZE: the time of each step, and the number of rows and pages, which
+ *   query/execute/service/analysis.ts appends
  */
 
 import { FAST_PATHS, type FastPaths } from '../../../base/fast-paths.ts';
@@ -37,7 +39,7 @@ export interface Explained {
   readonly fastPaths: FastPaths;
 }
 
-/** `readings` are present if the plan has run. */
+/** `readings` are the measurements of the operators, and are present if the plan has run. */
 export function explainLines(
   { logical, physical, unload, scans, fastPaths }: Explained,
   readings?: readonly Reading[],
@@ -89,7 +91,8 @@ function scanLine(report: ScanReport): string {
       : [`divided into ${localFragments} fragments for the query workers`]),
     `${hotSeries} hot series, ${rows} rows, ${bytes} bytes`,
   ];
-  // The scans of selectors are not among the relations above.
+  // The scans of PromQL selectors are not in the printed logical plan, so their table is named
+  // here.
   const table = plan.seriesFilters ? ` of ${plan.table.database}.${plan.table.table}` : '';
   return `${way} ${plan.scan}${table}: ${facts.join('; ')}${prunedBy(plan)}`;
 }

@@ -1,12 +1,16 @@
 /**
- * Prints a tree of operators, each indented under the one that reads it. The fragments of an
- * exchange are printed as one.
+ * Prints the operators of a physical plan for EXPLAIN (explain.ts), each indented under the one
+ * that reads it. An *exchange* has several similar subtrees, its *fragments*, run by other threads
+ * or processes. They are printed as one, with their figures added up.
  *
  *     top 5                                          (5 rows, 412 bytes, 0.21 ms)
  *       final aggregate                              (200 rows, 3200 bytes, 0.35 ms)
  *         exchange of 2 fragments to threads         (400 rows, 9210 bytes, 8.70 ms)
  *           partial aggregate                        (400 rows, 9210 bytes, 14.02 ms)
  *             scan 1: 4 tiles; filtered              (3200000 rows, 76800000 bytes, 0.04 ms)
+ *
+ * The figures appear with EXPLAIN ANALYZE. For that, each operator gets a number, its *meter*,
+ * before the plan runs, and reports its work under that number as *readings*.
  */
 
 import { sumOf } from '../../../base/numbers/arithmetic.ts';
@@ -27,7 +31,10 @@ import {
   type PhysicalPlan,
 } from '../physical-plan.ts';
 
-/** Gives each operator a meter. The fragments of an exchange share theirs. */
+/**
+ * Gives each operator a meter. Operators at the same position in the fragments of one exchange get
+ * the same meter, so that their readings add up.
+ */
 export function withMeters(plan: PhysicalPlan): PhysicalPlan {
   const meters = new Map<string, number>();
   const metered = <O extends Operator>(operator: O, path: string): O => {
@@ -50,6 +57,9 @@ export function printOperators(root: Operator, readings?: readonly Reading[]): r
   return linesOf(root);
 }
 
+/**
+ * Returns the inputs to print. For an exchange, that is its first fragment with all their splits.
+ */
 function shownInputs(operator: Operator): readonly Operator[] {
   if (operator.kind === 'exchange') {
     const { fragments } = operator;
@@ -60,7 +70,7 @@ function shownInputs(operator: Operator): readonly Operator[] {
     ];
     return [withScans(fragments[0]!, (scan) => ({ ...scan, splits: splitsOf(scan.scanId) }))];
   }
-  // An aggregate need not read anything itself.
+  // If an aggregate only merges what others have computed, its own empty scan is not shown.
   const isIdle =
     operator.kind === 'aggregate' && operator.gathered && !operator.input.splits.length;
   return inputsOf(operator).slice(isIdle ? 1 : 0);
@@ -131,7 +141,7 @@ function describeScan({ scanId, splits, filter, top, gathered, streamedRows }: S
   return `scan ${scanId % BRANCH_STEP}: ${facts.join('; ')}`;
 }
 
-/** An object that is cut into pieces counts once. */
+/** Returns what a split (an input of a scan) is called. An object cut into pieces counts once. */
 function nameOf(split: Split): string | [] {
   if (split.kind === 'overlap') return 'overlap';
   if (split.kind !== 'object') return 'tile';
@@ -148,7 +158,8 @@ function figuresOf(operator: Operator, readings: readonly Reading[]): string {
     return `at most ${operator.rows} rows, ${operator.bytes} bytes`;
   const total = ({ meter }: Operator, figure: 'rows' | 'bytes' | 'ms'): number =>
     sumOf(readings, (each) => (each.meter === meter ? each[figure] : 0));
-  // Exchanges run before the operators above them, and at the same time as those below.
+  // A reading includes the time of the operator's inputs, which is subtracted here. Exchanges are
+  // an exception: they run before the operators above them, and at the same time as those below.
   const within = operator.kind === 'exchange' ? [] : inputsOf(operator);
   const others = sumOf(within, (each) => (each.kind === 'exchange' ? 0 : total(each, 'ms')));
   const ms = Math.max(0, total(operator, 'ms') - others);

@@ -1,4 +1,10 @@
-/** Describes what a scan reads, for EXPLAIN and for query insights. */
+/**
+ * Counts what one scan of a planned statement reads and what it skips, for EXPLAIN (explain.ts) and
+ * for the query insights of the API.
+ *
+ * A *tile* is a partition of the table. It has recent (*hot*) rows in memory, and *objects*, which
+ * are Parquet files. A *fragment* is a part of the scan that another thread or process runs.
+ */
 
 import { sumOf } from '../../../base/numbers/arithmetic.ts';
 import type { RowBounds } from '../../../base/types.ts';
@@ -16,6 +22,9 @@ export interface ScanReport {
   readonly table: TableEntry;
   /** The range of times that is read, without those beyond the table's retention. */
   readonly times: Pick<RowBounds, 'fromTime' | 'untilTime'>;
+  /**
+   * The hash ranges of the requested partition key values; undefined if they are not restricted.
+   */
   readonly space: TileSources['space'];
   readonly tiles: {
     readonly read: number;
@@ -38,7 +47,7 @@ export interface ScanReport {
   };
   /** Number of tiles in which several sources may have versions of the same rows. */
   readonly merged: number;
-  /** Number of fragments read before the statement runs, and of processes that read them. */
+  /** Number of fragments that are addressed to processes, and of the processes that get them. */
   readonly parts: number;
   readonly processes: number;
   /** Number of fragments read by local query workers; 0 if one worker reads everything. */
@@ -98,7 +107,8 @@ export function reportOf(
     times: request,
     space: sources.space,
     tiles: { read: ids.length, all: all.tiles, ids: ids.sort((a, b) => a - b) },
-    // The rows that an open statement has replaced are read from further objects.
+    // `read` can exceed the table's count, because rows that an uncommitted statement has replaced
+    // are read from further objects.
     objects: { read, all: Math.max(read, all.objects) },
     lastValues,
     merged: sources.overlaps.length,

@@ -1,8 +1,12 @@
 /**
- * Replaces the sketches that a single thread beats with exact states:
+ * Finds the approximate aggregates that are faster to compute exactly. They normally use sketches,
+ * which can be merged across threads. If the states are never merged, these can be cheaper:
  *
  *     approx_distinct of strings ─────────────────────────► bitmaps of their ordinals
  *     approx_percentile of varied doubles in many groups ─► lists of their values
+ *
+ * choose/choose-aggregate.ts calls this for a *kernel* (a filter with a GROUP BY) over many rows.
+ * An *ordinal* is the small integer that stands for a string within one thread.
  */
 
 import { sumOf } from '../../../base/numbers/arithmetic.ts';
@@ -34,7 +38,7 @@ interface ScanSize {
   readonly seriesGroups: () => number;
 }
 
-/** Returns undefined if the kernel has no such sketches. */
+/** Returns the kernel with exact aggregates in place of such sketches; undefined if it has none. */
 export function exactKernel(kernel: ScanKernel, size: ScanSize): ScanKernel | undefined {
   const aggregates = kernel.aggregates.map((each): KernelAggregate => {
     if (each.kind !== 'distinct' && each.kind !== 'percentile') return each;
@@ -51,6 +55,7 @@ export function exactKernel(kernel: ScanKernel, size: ScanSize): ScanKernel | un
   return isChanged ? { ...kernel, aggregates } : undefined;
 }
 
+/** Whether lists of all values fit in memory, and the groups are many and of moderate size. */
 function hasSmallGroups(
   { keys }: ScanKernel,
   { sources, rows, bytesMax, seriesGroups, thresholds }: ScanSize,
@@ -63,7 +68,11 @@ function hasSmallGroups(
   return groups >= exactGroupsMin && rows <= groups * exactRowsPerGroupMax;
 }
 
-/** A sketch counts a hundred distinct values, such as percentages, faster than a list takes them. */
+/**
+ * Whether a column has many distinct values. With only a hundred or so, as for percentages, a
+ * sketch counts them faster than a list stores them. A cached column is varied if it is packed into
+ * at least two bytes per value. Rows in memory are if most of a sample's values are distinct.
+ */
 function isVaried(column: KernelColumn, { sources, slabs }: ScanSize): boolean {
   const cached = sources.flatMap((source) =>
     source.kind === 'object' ? (source.cached?.get(fieldIdOf(column)) ?? []) : [],

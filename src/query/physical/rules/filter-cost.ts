@@ -1,10 +1,11 @@
 /**
- * Estimates the worst-case cost of a scan's filters, in bytes of strings that are read. Counting
- * cells is not enough: a string can be 256 times as large as a number, and a filter can consist of
- * thousands of conditions.
+ * Estimates the worst-case cost of a scan's filters, so that placement.ts can keep slow ones out of
+ * the main thread. The unit is bytes of strings that are read. Counting values is not enough: a
+ * string can be 256 times as large as a number, and a filter can have thousands of conditions.
  *
- * A condition tests each distinct string of a tile once. Each is assumed to have the maximum length
- * of the Timestream API, or that of the tile's longest string if this is greater.
+ * A tile (a set of rows in memory) stores each distinct string once, so a condition tests each only
+ * once. Each is assumed to have the maximum length of the Timestream API, or that of the tile's
+ * longest string if this is greater.
  */
 
 import { MEASURE_VALUE_BYTES_MAX } from '../../../base/limits/write.ts';
@@ -28,7 +29,10 @@ interface ScanSize {
   readonly strings: number;
 }
 
-/** `keys` are the grouping keys, of which a measure of type varchar is read like a filter's. */
+/**
+ * Returns the cost of the filters over `sources`. `keys` are the keys of the GROUP BY, which add to
+ * the cost if one of them is a varchar measure.
+ */
 export function filterBytes(
   { seriesFilters, rowFilters }: Filter,
   keys: ScanKernel['keys'],
@@ -56,6 +60,7 @@ function stringsIn(source: Split): number {
   return Math.min(source.tile.statistics.rows, source.tile.dictionary.size);
 }
 
+/** Returns how many times longer than the API's maximum the longest string is; at least 1. */
 function lengthFactor(source: Split): number {
   if (source.kind === 'generation') return 1;
   if (source.kind === 'overlap')

@@ -1,6 +1,8 @@
 /**
- * Computes metadata-only aggregates from the tile index, without opening the objects: their row
- * counts, and their first and last time.
+ * Answers count(*), min(time) and max(time) for objects (Parquet files) without opening them. The
+ * *tile index*, the in-memory metadata of all objects, has the row count and the first and last
+ * time of each. choose/choose-aggregate.ts merges the result with that of the rows which are
+ * scanned.
  *
  *     SELECT count(*), max(time) FROM …      no keys, no filter but the time
  *     objects ─┬ all rows are requested ──► one group, merged with the scanned groups
@@ -15,7 +17,7 @@ import { encodeGroups, type PartialColumn, type PartialGroups } from '../../../s
 import type { TileObject } from '../../../tiles/api.ts';
 
 export interface KnownGroups {
-  /** The group of `objects`, encoded like the groups that other processes make. */
+  /** The single group of `objects`, encoded like the partial groups that other processes send. */
   readonly groups: Uint8Array;
   readonly objects: readonly TileObject[];
   /** The objects that must still be scanned. */
@@ -43,6 +45,7 @@ export function knownGroups(
   return { groups: encodeGroups(groupOf(kernel, whole)), objects: whole, rest };
 }
 
+/** Builds the unfinished aggregates that scanning the objects would have produced. */
 function groupOf({ aggregates }: ScanKernel, objects: readonly TileObject[]): PartialGroups {
   const first = objects.reduce((a, b) => (b.minTime < a.minTime ? b : a)).minTime;
   const last = objects.reduce((a, b) => (b.maxTime > a.maxTime ? b : a)).maxTime;
@@ -63,6 +66,7 @@ function groupOf({ aggregates }: ScanKernel, objects: readonly TileObject[]): Pa
   };
 }
 
+/** Describes a group's first or last row. Its time is stored as two 32-bit halves. */
 function edgeOf(time: bigint) {
   const [low, high] = halvesOf(time);
   const half = (value: number | undefined) => Int32Array.of(assertDefined(value, 'half of a time'));

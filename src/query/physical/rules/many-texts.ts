@@ -1,10 +1,13 @@
 /**
- * Decides whether a kernel groups, counts or joins many distinct strings by their ordinals.
+ * Estimates how many distinct strings a kernel (a filter with a GROUP BY) has to group, count or
+ * join. choose/choose-aggregate.ts picks its strategy by the answer:
  *
- *     they are nearly unique ─────────────────► SQL, because ordinals pay only for repeated strings
- *     otherwise ──────────────────────────────► a kernel in one thread, until its memory runs out
+ *     few      ordinary aggregation, in which the groups of several threads are merged
+ *     many     the mode `ordinals`, which gives each string a small integer and merges nothing
+ *     unique   SQL, because numbering the strings pays only if they are repeated
  *
- * The column cache knows the distinct strings of its columns. Those of tiles are sampled.
+ * The column cache knows the number of distinct strings in each of its columns. For tiles (rows in
+ * memory), that number is estimated from a sample.
  */
 
 import { sumOf } from '../../../base/numbers/arithmetic.ts';
@@ -36,7 +39,10 @@ const GROWING: ReadonlySet<KernelAggregate['kind']> = new Set([
   'time-series',
 ]);
 
-/** Whether one thread can compute all groups of the kernel, and watch their memory. */
+/**
+ * Whether the kernel's aggregates allow the mode `ordinals`. It gives up when its groups exceed a
+ * memory limit, so the size of each aggregate's state must be known.
+ */
 export function canRunOnOrdinals(kernel: ScanKernel, objects: readonly ObjectSplit[]): boolean {
   const isGrowing = kernel.aggregates.some(
     (each) => GROWING.has(each.kind) && !('isExact' in each),
@@ -51,7 +57,7 @@ function textKeysOf(kernel: ScanKernel) {
   return keys.filter((key) => keyType(key) === 'varchar');
 }
 
-/** Judges the strings that a kernel groups, counts or joins in cached columns. */
+/** Classifies the strings that a kernel groups, counts or joins, by the objects' cached columns. */
 export function cachedTexts(
   kernel: ScanKernel,
   objects: readonly ObjectSplit[],
@@ -70,7 +76,10 @@ export function cachedTexts(
   return hasMany ? 'many' : 'few';
 }
 
-/** Judges the same in tiles. Returns undefined if there are no such strings, or no sample. */
+/**
+ * Classifies those strings by a sample of the rows in memory. It only tells whether they are nearly
+ * unique, so it never returns `few`. Returns undefined if there are no such strings, or no sample.
+ */
 export function sampledTexts(
   kernel: ScanKernel,
   sources: readonly Split[],
@@ -88,7 +97,11 @@ export function sampledTexts(
   return 'many';
 }
 
-/** Uses the Chao1 estimate of distinct values, which is too low if their frequencies are skewed. */
+/**
+ * Whether the sampled rows have fewer than `rowsPerTextMin` rows for each distinct value. The
+ * distinct values are estimated from those seen once and twice (Chao1), which is too low if their
+ * frequencies are skewed. The sample has every `step`-th row.
+ */
 function isNearlyUnique({ counts, seen, step }: Sample, { rowsPerTextMin }: Thresholds): boolean {
   const once = counts.filter((count) => count === 1).length;
   const twice = counts.filter((count) => count === 2).length;

@@ -1,11 +1,16 @@
 /**
- * Chooses how the rows of objects are read, based on measured costs. SQL reads a cached object:
+ * The cost rules by which the files in choose/ decide how to read an *object*, a Parquet file of
+ * sealed rows. There are two readers: SQL (DuckDB), and a *kernel*, Tessera's own loop that filters
+ * and aggregates. An object may also be in memory: decoded by series in the *object cache*, or as
+ * single columns in the *column cache*. The rules rest on measurements (operators/thresholds.ts).
+ *
+ * SQL reads an object that is in the object cache:
  *
  *     most rows of a large object are requested ───────► from its file, on all of DuckDB's threads
  *     very many short series are requested ────────────► from its file, as a kernel does
- *     fewer ───────────────────────────────────────────► from memory, skipping the other rows
+ *     otherwise ───────────────────────────────────────► from memory, skipping the other rows
  *
- * A kernel scans the files of uncached objects (read/object-scan.ts):
+ * A kernel, instead of SQL, scans the files of uncached objects (scan/read/object-scan.ts):
  *
  *     few rows, or more values than SQL could keep ────► always
  *     it reads by series, or very many columns ────────► never
@@ -53,13 +58,17 @@ export function isQuickerAsFile(
   return !isFiltered && request.measureNames === undefined && share >= handedShareMax;
 }
 
+/** The parts of a ScannedTable that these rules look at. */
 interface FileScan {
   readonly request: RowBounds;
   readonly measures: CachedObject['columns'];
   readonly earlyFilters: Filter | undefined;
 }
 
-/** Few rows are expected to pass such a filter, and it tests each distinct string only once. */
+/**
+ * Whether the filter searches a string measure, with `=`, IN, a pattern or a test for NULL. Few
+ * rows are expected to pass such a filter, and it tests each distinct string only once.
+ */
 export function isSearchOfStrings<C>(filter: RowFilter<C>): boolean {
   if (filter.kind !== 'text') return false;
   return filter.condition.kind !== 'compare' || filter.condition.operator === '=';
@@ -90,14 +99,16 @@ export function prefersColumns(
   if (object.rows < fileRowsMin) return false;
   if ((object.series?.count ?? 0) * seriesFileRows > object.rows) return true;
   if (isByTime || (request.dimensions?.size ?? 0) > 0) return false;
-  // The first and the last object of a long scan go with the others, however little is read of
+  // Only an object that contains the whole requested range is judged by its share. The first and
+  // the last object of a longer scan use the same cache as the others, however little is read of
   // them.
   const isInside = object.minTime < request.fromTime && request.untilTime <= object.maxTime;
   return !isInside || requestedRows(object, request) > object.rows * columnShareMin;
 }
 
 /**
- * Returns whether a scan should search objects for its few rows, instead of leaving them to SQL.
+ * Returns whether a scan that needs few rows should search the objects itself, instead of leaving
+ * them to SQL. `if-cached` means only if their columns are in the column cache.
  */
 export function searchesObjects(
   { filter, top }: Pick<Scan, 'filter' | 'top'>,
@@ -118,7 +129,10 @@ export function searchesObjects(
   return top !== undefined || looksUpTexts(filter, objects) ? 'always' : 'if-cached';
 }
 
-/** Whether Bloom filters rule out most row groups. DuckDB consults them only for a single value. */
+/**
+ * Whether the filter looks for several values in a column with many strings. Bloom filters then
+ * rule out most row groups, but DuckDB consults them only for a single value.
+ */
 function looksUpTexts({ rowFilters }: Filter, objects: readonly TileObject[]): boolean {
   return rowFilters.map(requiredValues).some((required) => {
     if (required === undefined || required.values.length < 2) return false;
@@ -159,7 +173,14 @@ interface ReadingLimits {
   readonly engineBytesMax?: number | undefined;
 }
 
-/** Returns whether a kernel should scan the files of these objects, instead of SQL. */
+/**
+ * Returns whether a kernel should scan the files of these objects, instead of SQL:
+ *
+ *     always        yes, and it does not give up
+ *     tentatively   yes, but it gives up if it finds too many groups
+ *     if-minor      the same, but only if these objects have a minor share of the scan's rows
+ *     never         no
+ */
 export function scansFiles(
   kernel: ScanKernel,
   objects: readonly TileObject[],
@@ -188,15 +209,19 @@ function isComputed(aggregate: ScanKernel['aggregates'][number]): boolean {
   return 'column' in aggregate && aggregate.column.kind === 'computed';
 }
 
-/** Whether SQL holds all values in memory. It can spill the digests of distinct strings. */
+/**
+ * Whether SQL would have to hold all values of this aggregate in memory. That is so for percentiles
+ * and distinct counts of measures, except of strings, whose digests it can spill to disk.
+ */
 function keepsValues(aggregate: ScanKernel['aggregates'][number]): boolean {
   if (aggregate.kind !== 'distinct') return aggregate.kind === 'percentile';
   return aggregate.column.kind === 'measure' && !countsTexts(aggregate);
 }
 
 /**
- * Returns the size of groups at which each fragment of a tentative scan gives up. `rows` counts all
- * rows that SQL would have to read instead.
+ * Returns the memory for groups at which each of a scan's `fragments` (its parallel parts) gives
+ * up. Beyond it, merging the groups would take longer than SQL needs for all `rows` of the scan, or
+ * the fragments together would use more than half of a worker's memory.
  */
 export function statesBytesMaxOf(
   rows: number,

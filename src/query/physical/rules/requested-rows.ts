@@ -1,4 +1,8 @@
-/** Estimates how much of an object a scan requests. Pure. */
+/**
+ * Estimates how many rows of an object (a Parquet file) fall within the times and dimension values
+ * that a scan requests. The planner's cost rules use this. It needs only the object's metadata in
+ * the tile index, and assumes that rows are spread evenly over time and over dimension values.
+ */
 
 import { larger, smaller, sumOf } from '../../../base/numbers/arithmetic.ts';
 import type { RowBounds } from '../../../base/types.ts';
@@ -13,7 +17,10 @@ export function requestedRows(object: TileObject, request: RowBounds): number {
   return (rowsOfSeries(object, request) * Number(until - from)) / Number(maxTime - minTime + 1n);
 }
 
-/** Estimates the rows that are decoded. Only a summary can locate the requested ones in a file. */
+/**
+ * Estimates the rows that have to be decoded. An object's summary says where each series is in the
+ * file. Without a summary, all rows are decoded.
+ */
 export function decodedRows(objects: readonly TileObject[], request: RowBounds): number {
   return sumOf(objects, (object) =>
     hasSummary(object) ? requestedRows(object, request) : object.rows,

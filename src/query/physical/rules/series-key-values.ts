@@ -1,6 +1,11 @@
 /**
- * Bounds the number of groups that a kernel's dimension and measure name keys make. A grouping by
- * region has a few groups even if the table has a million series. No rows are read.
+ * Computes an upper bound on the groups that result from the dimensions and the measure name in a
+ * GROUP BY. A grouping by region has a few groups even if the table has a million series, and
+ * choose/choose-aggregate.ts needs to know that when it estimates memory.
+ *
+ * No rows are read. The values of objects (Parquet files) come from the lists in the tile index,
+ * their metadata. Those of rows in memory come from visiting each *slice*, a run of rows of one
+ * series.
  */
 import { sumOf } from '../../../base/numbers/arithmetic.ts';
 import { type Slabs, TileReader } from '../../../memory/api.ts';
@@ -16,7 +21,10 @@ const VALUES_MAX = 4096;
 /** Maximum number of slices that are visited, since planning must not block its thread. */
 const SLICES_MAX = 1_000_000;
 
-/** Returns infinity if the values of a key are unknown or too many. */
+/**
+ * Returns the product of the numbers of distinct values of these keys, or infinity if the values of
+ * one are unknown or too many.
+ */
 export function seriesKeyValues({ keys }: ScanKernel, sources: TileSources, slabs: Slabs): number {
   const columns = keys.flatMap((key) => (key.kind === 'series' ? key.column : []));
   const reading = { slabs, slicesMax: SLICES_MAX / columns.length };
@@ -29,6 +37,7 @@ function countValues(
   { slabs, slicesMax }: { readonly slabs: Slabs; readonly slicesMax: number },
 ): number {
   const id = column.kind === 'dimension' ? column.dimensionId : undefined;
+  // Rows in memory are visited, unless they are a cached object whose values the tile index lists.
   const hot = inMemoryOf(sources).filter(({ object }) => !(object && listedIn(object, id)));
   if (sumOf(hot, ({ statistics }) => statistics.slices) > slicesMax)
     return Number.POSITIVE_INFINITY;
@@ -53,7 +62,10 @@ function countValues(
   return values.size + 1;
 }
 
-/** Returns the values that the tile index has of a dimension, or else of the measure name. */
+/**
+ * Returns the object's values of the dimension `id`, or its measure names if `id` is undefined.
+ * Returns undefined if the tile index does not list them.
+ */
 function listedIn(object: TileObject, id: number | undefined): Iterable<string> | undefined {
   if (id === undefined) return object.measureNames;
   return object.dimensions.includes(id) ? object.dimensionValues.get(id) : [];

@@ -1,9 +1,15 @@
-/** Divides the splits of a scan among the fragments of an exchange. Pure. */
+/**
+ * Divides the inputs of a scan (its *splits*) into *shares*, so that threads of this process can
+ * read them in parallel. The planner makes one fragment, a copy of the operator, for each share.
+ */
 
 import { OBJECT_ROW_GROUP_ROWS } from '../../../magnetic/api.ts';
 import { extentsOf, rowsOf, type Split, type Thresholds } from '../../../operators/api.ts';
 
-/** Divides any number of objects among a bounded number of fragments. */
+/**
+ * Divides objects into runs of similar length, without regard to their sizes. Each object is a
+ * share of its own, unless that would make more than `scanningFragmentsMax`.
+ */
 export function scannedShares<Source>(
   objects: readonly Source[],
   { scanningFragmentsMax }: Thresholds,
@@ -14,7 +20,11 @@ export function scannedShares<Source>(
   );
 }
 
-/** Divides sources among threads, with similar numbers of rows. Each share keeps their order. */
+/**
+ * Divides splits into at most `threads` shares with similar numbers of rows, by giving the largest
+ * remaining split to the smallest share. If there are too few objects for that to come out even,
+ * each is first cut into pieces of whole row groups. Each share keeps the order of the splits.
+ */
 export function balancedShares<Source extends Split>(
   whole: readonly Source[],
   threads: number,
@@ -36,6 +46,7 @@ export function balancedShares<Source extends Split>(
   for (const { source, rows } of sized.sort((a, b) => b.rows - a.rows)) {
     const smallest = shares.reduce((best, share) => (share.rows < best.rows ? share : best));
     smallest.own.add(source);
+    // Adding 1 spreads splits without rows too, so that no share stays empty.
     smallest.rows += 1 + rows;
   }
   return shares.map(({ own }) => sources.filter((source) => own.has(source)));

@@ -1,4 +1,8 @@
-/** Decides which objects an aggregate reads from their summaries. Pure. */
+/**
+ * Decides for which objects (Parquet files) an aggregate can read the *summary* instead of the
+ * rows. A summary is stored in the object's file, and has precomputed aggregates for each series
+ * and *span* of time. choose/choose-aggregate.ts and choose/aggregate-sources.ts use these rules.
+ */
 
 import {
   COSTS,
@@ -11,7 +15,11 @@ import { isSummable, type MemorySource } from '../../../scan/api.ts';
 import type { TileObject } from '../../../tiles/api.ts';
 import { listsDimensions } from '../../plan/api.ts';
 import type { ScannedTable } from '../scanned-table.ts';
-/** Returns the objects that the request covers fully and whose summaries may replace their rows. */
+/**
+ * Returns the objects whose summaries may replace their rows. The kernel (the filter and GROUP BY)
+ * must need only what summaries have, all times of the object must be requested, and each time bin
+ * must consist of whole spans.
+ */
 export function summable(
   { request, plan }: ScannedTable,
   kernel: ScanKernel,

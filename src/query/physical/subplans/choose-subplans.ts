@@ -1,11 +1,15 @@
 /**
- * Chooses a plan in which other processes run SQL, each on a portion of the largest scan's rows.
+ * Builds a distributed plan for a query that needs SQL. Other processes of the cluster each run a
+ * *subplan*, the lower part of the query, on a *portion* of the largest scan's rows. An *exchange*
+ * collects their results, and this process runs the rest. choose-plan.ts tries this first.
  *
  *     sql ─ scan ─ exchange ─┬ subplan ─ by-series ─ scan     the series before 'host-300'
  *                            ├ subplan ─ by-series ─ scan     the others
  *                            └ subplan ─ by-series ─ scan     those without the key
  *
- * A subplan below a further exchange may merge their groups first, in partitions.
+ * choose-cut.ts decides where the query is *cut* into these two parts, portions.ts divides the
+ * rows, subplan.ts plans each subplan, and returned-rows.ts plans the rest. If the subplans return
+ * many groups, a second stage of subplans may merge them first, each for some hashes of the keys.
  */
 
 import { FastPaths } from '../../../base/fast-paths.ts';
@@ -25,7 +29,10 @@ import {
 import { mergedRows, type SentSubplan, sqlOverRows, unionOf } from './returned-rows.ts';
 import { type Choosing, subplanOf } from './subplan.ts';
 
-/** Returns `needs-rows` if it can be done once other members have sent rows instead of groups. */
+/**
+ * Returns undefined if the query should have no subplans. Returns `needs-rows` if it should, but
+ * other members have sent their recent rows as groups, which subplans cannot read.
+ */
 export function chooseSubplans(
   tables: readonly ScannedTable[],
   choosing: Choosing,
@@ -68,7 +75,10 @@ export function chooseSubplans(
   return { logical, root };
 }
 
-/** Makes the choice on trial, so that it claims nothing and records no fast path. */
+/**
+ * Whether Tessera's own aggregate would run the GROUP BY of this scan. It plans the aggregate with
+ * separate ScanChoices and FastPaths, so that the trial leaves no trace in the real plan.
+ */
 function runsKernel(
   scanned: ScannedTable,
   { query, statistics, choices, resources }: Choosing,
@@ -79,7 +89,9 @@ function runsKernel(
   return trial.aggregate(scanned) !== undefined;
 }
 
-/** The first scan is the largest. */
+/**
+ * Divides the rows by the cut's key, or by objects if it has none. `all[0]` is the largest scan.
+ */
 function portionsOf(
   cut: Cut,
   all: readonly DividedScan[],

@@ -1,4 +1,14 @@
-/** Divides the sources of a query's scans among its subplans. Pure. */
+/**
+ * Divides the rows of a distributed query into *portions*, one for each *subplan*: the SQL or
+ * PromQL that one process of the cluster runs. choose-subplans.ts and promql-subplans.ts call it.
+ *
+ *     portionsByObjects()   each portion has some whole objects (Parquet files)
+ *     portionsByKey()       each portion has the rows in an interval of one dimension's values
+ *
+ * A *reader* is the process that gets a portion. Work is measured in *cells*, the values that have
+ * to be decoded. *Hot* rows are recent ones that are only in memory, and an *overlap* is a set of
+ * sources that may hold versions of the same row, and so must be read together.
+ */
 
 import { assertDefined } from '../../../base/assert.ts';
 import { SENT_ROWS_BYTES_MAX, SUBPLANS_MAX } from '../../../base/limits/cluster.ts';
@@ -21,22 +31,27 @@ import { leadingDimension, type SizedScan } from './choose-cut.ts';
 import { intervalsOf, mayHold, type ObjectKey, shareWithin } from './key-intervals.ts';
 
 export interface DividedScan extends SizedScan {
-  /** None of its objects is in memory. */
+  /** Cached objects are listed as files, because other processes cannot read this one's cache. */
   readonly sources: TileSources;
 }
 
 /** What one subplan reads. */
 export interface Portion {
-  /** Without one, it runs in this process. */
+  /** The process that runs the subplan, or undefined for this process. */
   readonly reader: string | undefined;
+  /** The values of the key that belong to this portion. It is absent in a division by objects. */
   readonly interval?: KeyInterval;
-  /** Those of the divided scans, by their ids. The other scans are read whole. */
+  /** The sources of each divided scan, by scan id. The subplan reads all other scans whole. */
   readonly sources: ReadonlyMap<number, TileSources>;
-  /** The estimated share of each object's rows that is in the interval, by its key. */
+  /** The estimated share of each object's rows that is in the interval, by the object's `key`. */
   readonly shares?: ReadonlyMap<string, number>;
 }
 
-/** With `isMerged` each process gets one, because every portion may have all groups. */
+/**
+ * Divides a scan by whole objects. Hot rows that overlap objects go with these, and the others form
+ * a portion for this process. `isMerged` is set if a second stage merges the groups of the
+ * subplans. Each process then gets only one portion, because every portion may return all groups.
+ */
 export function portionsByObjects(
   scan: DividedScan,
   sharing: Sharing,
@@ -75,7 +90,11 @@ export function dividedScan({ scanned, sources: found }: OpenScan): DividedScan 
   return { scanned, sources, objects: uncachedOf(sources), hotRows };
 }
 
-/** What this process has cached or looked up, it reads itself. */
+/**
+ * Whether subplans may pay off. Some scan must have enough uncached objects, since this process
+ * reads cached ones faster itself. No scan may be answered from the last-value cache or with groups
+ * from series indexes, and the hot rows must be small enough to send.
+ */
 export function areWorthSending(scans: readonly OpenScan[], resources: Resources): boolean {
   const hot = scans.flatMap(({ sources }) => hotAndSealed(sources).hot);
   return (
@@ -85,7 +104,11 @@ export function areWorthSending(scans: readonly OpenScan[], resources: Resources
   );
 }
 
-/** Marks the splits of a subplan's scan with what has to be sent and fetched of them. */
+/**
+ * Prepares the splits (the inputs) of a subplan's scan for another process. Rows in memory get the
+ * list of measures to send along. An object of which the subplan will skip whole row groups is
+ * marked `isNarrowed`, so that its columns are not fetched in advance.
+ */
 export function sentSplits(
   splits: readonly Split[],
   { scanned, objects }: SizedScan,
@@ -105,8 +128,12 @@ export function sentSplits(
 }
 
 /**
- * The first scan is the largest. There are as few portions as memory allows, because each border
- * makes two of them read the same pages.
+ * Divides scans by intervals of a key, which are chosen for the first scan, the largest. One more
+ * portion has the rows without the key.
+ *
+ * There are as few portions as possible, because the two on either side of a boundary read the same
+ * pages. That is one for each reader if the subplans process their rows as a stream. If they hold
+ * their rows in memory, each reader gets as many as it takes for one to fit.
  */
 export function portionsByKey(
   scans: readonly DividedScan[],
@@ -144,6 +171,7 @@ export function portionsByKey(
         sources,
         shares,
         cells,
+        // assignReaders() hashes this key, so that an interval tends to go to the same process.
         key: `${largest.scanned.table.id} ${interval?.from}`,
       };
     },

@@ -1,6 +1,11 @@
 /**
- * Has other processes, or else the threads of this one, compute the large aggregations of a PromQL
- * query, each for some series.
+ * Parallelizes large PromQL aggregations, such as `sum by (region) (rate(requests[5m]))`. The
+ * series of the selector are divided by intervals of one dimension, the *key*. A *subplan*
+ * aggregates the series of each interval, and this process merges their *states* (unfinished
+ * aggregates). Subplans run in other processes of the cluster, or else in threads of this one.
+ *
+ * query/execute/prepare/key-samples.ts first calls dividedSelection() to learn which key to sample.
+ * choose-plan.ts then calls sentSelection() for each selector.
  */
 import { sumOf } from '../../../base/numbers/arithmetic.ts';
 import {
@@ -26,7 +31,10 @@ import { listedValues } from './key-intervals.ts';
 import { areWorthSending, dividedScan, portionsByKey, sentSplits } from './portions.ts';
 import type { Choosing } from './subplan.ts';
 
-/** A query inside SQL has none, because only the inputs of a root have exchanges. */
+/**
+ * Returns the aggregations that can be divided, by the index of their selector. A promql() call
+ * inside SQL has none, because only the direct inputs of a plan's root can have subplans.
+ */
 function aggregationsOf({ output, rows }: PlannedMetrics) {
   return new Map(output.kind === 'query' && !rows ? divisibleIn(output.root) : []);
 }
@@ -49,9 +57,10 @@ export function dividedSelection(
 }
 
 /**
- * Returns resources in which the idle threads of this process stand for other processes, if it has
- * none. That pays for objects that will never be cached, unless the scan needs so few of their rows
- * that finding them is most of the work.
+ * Returns resources in which the idle threads of this process take the role of other processes, if
+ * no other process would get the work. That pays for objects (Parquet files) that are too large for
+ * the cache, unless the scan needs so few of their rows that finding them is most of the work.
+ * Returns undefined if threads should not be used.
  */
 function withThreads({ scanned, objects }: SizedScan, resources: Resources): Resources | undefined {
   const { readers, objectCache, thresholds } = resources;
@@ -77,7 +86,12 @@ function largestFirst(a: SizedScan, b: SizedScan): number {
   return rowsOf(b.objects) - rowsOf(a.objects);
 }
 
-/** Prefers the order of the objects' rows, among the dimensions with a value for each process. */
+/**
+ * Returns the id of the dimension by which to divide a scan, or undefined if none is suitable. The
+ * requested measures must have it, it must not be known to have fewer values than there are
+ * processes, and series with equal labels must agree in it. The dimension by which objects are
+ * sorted is preferred.
+ */
 function keyOf(scan: SizedScan, plans: readonly SeriesScanPlan[], resources: Resources) {
   const { scanned, objects } = scan;
   const readers = sharingOf(objects, scanned, resources)?.readers().length;
@@ -94,7 +108,10 @@ function keyOf(scan: SizedScan, plans: readonly SeriesScanPlan[], resources: Res
   );
 }
 
-/** Returns a scan that only receives states, or undefined if this process reads the series. */
+/**
+ * Plans the subplans of one selector. Returns a scan that reads nothing itself and only receives
+ * their states, or undefined if this process should read the series in the ordinary way.
+ */
 export function sentSelection(
   planned: PlannedMetrics,
   selector: number,
@@ -114,7 +131,7 @@ export function sentSelection(
   if (keyId === undefined) return undefined;
   const tableOf = ({ scanned }: SizedScan) => statistics.table(scanned.table.id);
   const name = tableOf(scans[0]!).schema.dimensions[keyId]!;
-  // No row has the dimension after the last.
+  // A table that lacks the dimension gets the next unused id, which is NULL in all its rows.
   const idIn = (scan: SizedScan) => [...tableOf(scan).schema.dimensions, name].indexOf(name);
   const task: PartialTask = {
     ...planned,
@@ -150,7 +167,10 @@ export function sentSelection(
   ];
 }
 
-/** An empty label is the same as none. */
+/**
+ * Returns the filters that select the series of an interval. PromQL treats an empty label as a
+ * missing one, so the empty string belongs to the interval `null`, and not to the first one.
+ */
 function filtersOf(dimensionId: number, interval: KeyInterval): readonly SeriesFilter[] {
   const column = { kind: 'dimension', dimensionId } as const;
   const compared = (operator: '=' | '>' | '>=' | '<', text: string): SeriesFilter => {

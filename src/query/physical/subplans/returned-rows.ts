@@ -1,4 +1,15 @@
-/** Chooses the operators that read the rows which subplans return. Pure. */
+/**
+ * Plans the upper part of a distributed query, for choose-subplans.ts. *Subplans* run the lower
+ * part as SQL in other processes, each on a portion of the rows, and an *exchange* collects what
+ * they return. The rest of the query reads these rows through a scan that replaces the divided one:
+ *
+ *     unionOf()      sql ─ scan ─ exchange ─ subplans
+ *     mergedRows()   sql ─ scan ─ exchange ─ merging subplans ─ scan ─ exchange ─ subplans
+ *
+ * The second form is for groups that are too many for one process. The subplans assign each group
+ * to a *partition* by the hash of its keys, and further subplans merge the partitions in parallel
+ * (operators/partitions.ts).
+ */
 import { assert } from '../../../base/assert.ts';
 import { FastPaths } from '../../../base/fast-paths.ts';
 import {
@@ -41,7 +52,10 @@ export function unionOf(
   return withExchange(withExchange(scan, 'processes', sent), 'threads', local);
 }
 
-/** Returns a scan of what remains of those rows when they have been merged in partitions. */
+/**
+ * Returns a scan of the rows that remain after a second stage of subplans has merged the groups of
+ * the first. Returns undefined if that stage cannot be planned.
+ */
 export function mergedRows(
   { columns, merge }: Pick<Cut, 'columns'> & { readonly merge: Merge },
   scanId: number,
@@ -63,7 +77,10 @@ export function mergedRows(
   return { ...unionOf(merge.columns, scanId, []), gathered };
 }
 
-/** DuckDB gives values that it groups together, such as 0 and −0, the same hash. */
+/**
+ * Extends a subplan's SQL with a last column, the partition of each row, and sorts by it. DuckDB's
+ * hash() is used because it is equal for values that DuckDB groups together, such as 0 and −0.
+ */
 function partitioned(
   subplan: SentSubplan,
   { columns, merge }: Pick<Cut, 'columns'> & { readonly merge: Merge },
@@ -85,25 +102,31 @@ function typedValue({ id, type }: Column): string {
 }
 
 interface Rows {
+  /** The scan of the rows that the subplans return. */
   readonly union: Scan;
   readonly columns: readonly Column[];
-  /** The tables that are read beside them. */
+  /** The other scans of the query, which this piece may read too. */
   readonly others: readonly ScannedTable[];
 }
 
-/** Chooses the SQL of a piece of the query, in which the rows replace the divided scan. */
+/**
+ * Plans the SQL of a piece of the query that reads the subplans' rows in place of the divided scan.
+ * Returns undefined if the piece cannot be planned as SQL.
+ */
 export function sqlOverRows(
   piece: Pick<QueryPlan, 'relation' | 'outputs' | 'lastColumn'>,
   { union, columns, others }: Rows,
   { query, choices, resources }: Choosing,
 ): (Sql & { readonly text: SqlTemplate }) | undefined {
-  // No operator may take the scan of the subplans' rows for one of the table.
+  // The scan of the subplans' rows has the id of the table's scan. These fast paths would mistake
+  // it for that scan, and read the table.
   const fastPaths = new FastPaths([...query.fastPaths.disabled, 'kernels', 'direct_rows']);
   const planned = replanned(piece, { ...query, fastPaths }, others);
   const root =
     planned && sqlOver({ aggregates: [], promql: [] }, planned, choices, resources)?.root;
   if (root?.kind !== 'sql' || typeof root.text === 'string') return undefined;
-  // The statement runs again if this piece fails in a row that it excludes.
+  // This fast path may fail on a row that the query would have excluded. The statement is then
+  // retried without it, which requires that its use is recorded for the whole query.
   if (fastPaths.used.has('early_evaluation')) query.fastPaths.recordUse('early_evaluation');
   const casts = columns.map((column) => `${typedValue(column)} AS ${columnName(column.id)}`);
   const rows = sqlTemplate(`(SELECT ${casts.join(', ')} FROM ${scanSlot(union.scanId)})`);

@@ -1,4 +1,11 @@
-/** Chooses the operators of one subplan, as for a statement that has one thread and no files. */
+/**
+ * Plans one *subplan* for choose-subplans.ts: the SQL that one process of a cluster runs on its
+ * *portion* of a query's rows. The *cut* says which lower part of the logical plan that is.
+ *
+ * The part is planned like a statement of its own, with two restrictions. It has a single thread,
+ * and so no exchanges. Its SQL names no files, since their paths differ between processes, so scan
+ * operators read all Parquet objects for it.
+ */
 import type { RowBounds } from '../../../base/types.ts';
 import {
   kernelOf,
@@ -16,6 +23,7 @@ import type { ScannedTable } from '../scanned-table.ts';
 import { keyIdOf } from './choose-cut.ts';
 import { type DividedScan, type Portion, sentSplits } from './portions.ts';
 
+/** The context in which the plan of one statement is chosen. */
 export interface Choosing {
   readonly query: LogicalQuery;
   readonly statistics: Statistics;
@@ -29,6 +37,7 @@ interface CutQuery extends Choosing {
   readonly replacesKernel: boolean;
 }
 
+/** Returns undefined if the part cannot be planned as SQL over this portion. */
 export function subplanOf(portion: Portion, whole: CutQuery): Subplan | undefined {
   const { cut, scans, statistics } = whole;
   const { interval, sources, shares } = portion;
@@ -65,6 +74,7 @@ export function subplanOf(portion: Portion, whole: CutQuery): Subplan | undefine
       parent.kind === 'aggregate' &&
       !readsBySeries(kernelOf(parent)) &&
       query.fastPaths.allows('column_cache');
+    // The process keeps an object in its column cache only if this subplan reads all its rows.
     const cached = (split: Split): Split =>
       split.kind === 'object' && !split.usesSummary && subplan.shareOf(split.file.key) === 1
         ? { ...split, cache: 'columns' }
@@ -74,8 +84,11 @@ export function subplanOf(portion: Portion, whole: CutQuery): Subplan | undefine
 }
 
 /**
- * Plans a piece of a query whose `tables` have their sources already, and leaves out other scans.
- * Returns undefined if the piece would rely on a scan to skip rows that these sources have.
+ * Makes a logical plan for a piece of a query. The sources of `tables` have already been pruned for
+ * the whole query, so the piece's scans keep that pruning. Scans of other tables are left out.
+ *
+ * Returns undefined if the piece on its own would be pruned more narrowly. Its SQL might then rely
+ * on the scan to skip rows which these sources still contain.
  */
 export function replanned(
   { relation, outputs, lastColumn }: Pick<QueryPlan, 'relation' | 'outputs' | 'lastColumn'>,
@@ -94,6 +107,7 @@ export function replanned(
   return { ...query, plan: { ...plan, scans } };
 }
 
+/** Whether every row within the bounds `inner` is also within `outer`. */
 function includes(outer: RowBounds, inner: RowBounds): boolean {
   type Values = readonly string[] | undefined;
   const hasAll = (all: Values, some: Values): boolean =>
