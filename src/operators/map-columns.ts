@@ -75,7 +75,8 @@ export function textsParsedBy<C>({ keys, aggregates, rowFilters }: ScanKernel<C>
 /** Counts the regular expressions and chains of string functions in any part of a kernel. */
 export function textsParsed(node: unknown): number {
   if (typeof node !== 'object' || node === null) return 0;
-  if ('functions' in node || ('kind' in node && node.kind === 'regexp')) return 1;
+  const kind = 'kind' in node ? node.kind : undefined;
+  if ('functions' in node || kind === 'regexp' || kind === 'same-text') return 1;
   return sumOf(Object.values(node), textsParsed);
 }
 

@@ -17,11 +17,12 @@
 
 import { noOtherFields } from '../../base/fast-paths.ts';
 import { sumOf } from '../../base/numbers/arithmetic.ts';
-import { inputsOf, isVolatileCall, subqueryOf, walk } from '../analyse/tree.ts';
+import { anyWithin, expressionsOf, inputsOf, isVolatileCall, subqueryOf, walk } from '../analyse/tree.ts';
 import type {
   AggregateCall,
   Column,
   ColumnId,
+  Expression,
   Relation,
   RelationOf,
   ScanId,
@@ -120,10 +121,7 @@ export function planPasses(root: Relation, sizes: PassSizes): PlannedPasses {
   const search = (relation: Relation): void => {
     const pipeline = pipelineOf(relation);
     if (pipeline !== undefined && !needsSort(pipeline)) return;
-    const passes =
-      relation.kind === 'aggregate'
-        ? passesOfGroups(relation, sizes)
-        : pipeline && passesOfWindows(pipeline, sizes);
+    const passes = pipeline ? passesOfWindows(pipeline, sizes) : passesOfResults(relation, sizes);
     if (passes !== undefined) planned.set(relation, passes);
     else for (const input of uncorrelatedInputs(relation)) search(input);
   };
@@ -136,6 +134,27 @@ function uncorrelatedInputs(relation: Relation): readonly Relation[] {
   if (relation.kind !== 'with') return inputsOf(relation);
   const ctes = relation.ctes.filter(({ correlated }) => !correlated);
   return [...ctes.map((cte) => cte.relation), relation.input];
+}
+
+/**
+ * Plans the passes of a grouping, together with the select list above it. The select list often
+ * reduces a long time series to a few values, and then no pass has to hand on the series itself.
+ */
+function passesOfResults(relation: Relation, sizes: PassSizes): Passes | undefined {
+  if (relation.kind === 'aggregate') return passesOfGroups(relation, sizes);
+  if (relation.kind !== 'project') return undefined;
+  let grouping = relation.input;
+  while (grouping.kind === 'extend' || grouping.kind === 'filter') {
+    if (expressionsOf(grouping).some((each) => anyWithin(each, hasSubquery))) return undefined;
+    grouping = grouping.input;
+  }
+  const passes = grouping.kind === 'aggregate' ? passesOfGroups(grouping, sizes) : undefined;
+  const columns = [...new Map(relation.columns.map((each) => [each.id, each])).values()];
+  return passes && { ...passes, relation: { ...relation }, columns };
+}
+
+function hasSubquery(expression: Expression): boolean {
+  return subqueryOf(expression) !== undefined;
 }
 
 /**
