@@ -17,7 +17,7 @@ import type { FragmentResult, Subtree } from './operators.ts';
  * increment it whenever the format, its meaning or DuckDB's hash() changes. Most such changes are
  * detected by fragment-format.test.ts.
  */
-export const FRAGMENT_FORMAT = 24;
+export const FRAGMENT_FORMAT = 25;
 
 /**
  * The read barrier: the WAL index of each shard that a query must see. It covers all entries that

@@ -50,6 +50,10 @@ export const THRESHOLDS = {
   fragmentCellsMax: 16_000_000,
   /** Rows for each thread that takes a share of an aggregate on ordinals. */
   sharedRowsMin: 250_000,
+  /** Samples in memory for each thread that shares a part of a PromQL query: about 4 ms. */
+  sharedSamplesMin: 100_000,
+  /** Rows per series from which PromQL has objects cached that it has so far only looked up. */
+  cachedSeriesRowsMin: 64,
   /** Merging one column of a group takes as long as reading this many cells. */
   mergedCells: 20,
   /**
@@ -185,6 +189,8 @@ export type Thresholds = Readonly<typeof THRESHOLDS>;
 
 /** What the estimates assume about work and about sizes that the tile index does not have. */
 export const COSTS = {
+  /** PromQL takes as long to find the labels of a series as to evaluate this many samples. */
+  seriesSamples: 80,
   /** The cells that decoding one value from a file takes. */
   decodedCells: 10,
   /** The cells that visiting a slice (a run of rows of one series) takes, without its rows. */

@@ -1,6 +1,6 @@
 /** Public interface of PromQL, and of reading a table by series. */
 
-export { divisibleIn } from './divisible.ts';
+export { type Divisible, divisibleIn, keepsTogether } from './divisible.ts';
 export { EvaluationError } from './errors.ts';
 export { resultLabels } from './evaluate/result-labels.ts';
 export type { GivenSeries, Selection, Windows } from './evaluate/steps.ts';

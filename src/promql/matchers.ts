@@ -50,12 +50,17 @@ export function labelsTest(matchers: readonly Matcher[]): (labels: Labels) => bo
   return (labels) => tests.every(({ name, test }) => test(labelValue(labels, name)));
 }
 
+/** The most common pattern of dashboards, such as `node-1.*`. Compiling it takes a millisecond. */
+const PREFIX_ONLY = /^([\w:/-]+)\.\*$/;
+
 function patternTest(pattern: string): (value: string) => boolean {
   if (pattern === '.*') return () => true;
   if (pattern === '.+') return (value) => value !== '';
   const listed = alternativesOf(pattern);
   const results = new Map(listed?.map((value) => [value, true]));
   if (listed !== undefined) return (value) => results.has(value);
+  const [, start] = PREFIX_ONLY.exec(pattern) ?? [];
+  if (start !== undefined) return (value) => value.startsWith(start);
   const compiled = compilePattern(pattern);
   const prefix = requiredPrefix(pattern);
   return (value) => {

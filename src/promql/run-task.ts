@@ -1,6 +1,7 @@
 /** Runs a task in a query worker. Its functions throw EvaluationError and RunFailure. */
 import { deserialize, serialize } from 'node:v8';
 import { assert } from '../base/assert.ts';
+import { sumOf } from '../base/numbers/arithmetic.ts';
 import type { ScanSource } from '../engine/api.ts';
 import { movable } from '../host/threads/thread-messages.ts';
 import { blocksOf, type Scan } from '../operators/api.ts';
@@ -12,8 +13,10 @@ import { accumulated } from './evaluate/aggregations.ts';
 import { Annotations } from './evaluate/annotations.ts';
 import { evaluate, resultOf } from './evaluate/evaluate.ts';
 import { Evaluation, type GroupState, type QueryContext } from './evaluate/evaluation.ts';
+import type { Identity } from './evaluate/series.ts';
 import type { Selection } from './evaluate/steps.ts';
 import { downsampledFunction } from './functions/downsampled-functions.ts';
+import type { Expression } from './parse/ast.ts';
 import { seriesCounts, tsdbStatus } from './results/cardinality.ts';
 import { downsampled } from './results/downsample.ts';
 import { listItems } from './results/listings.ts';
@@ -91,12 +94,15 @@ function formatInterval(ms: number): string {
 
 // @format promql-states
 interface EncodedStates {
-  readonly groups: readonly GroupState[];
+  /** Each has the number of arrays in its state. */
+  readonly groups: readonly (Identity & { readonly arrays: number })[];
+  /** The arrays of all groups, one after the other. Thousands of small ones would be slow to send. */
+  readonly values: Float64Array;
   readonly warnings: readonly string[];
   readonly infos: readonly string[];
 }
 
-/** Runs the task of a subplan. Resolves with the states of its groups, encoded. */
+/** Runs the task of a subplan. Resolves with its series, or the states of its groups, encoded. */
 export async function statesOf(
   sent: unknown,
   inputs: readonly Scan[],
@@ -105,25 +111,50 @@ export async function statesOf(
 ): Promise<Uint8Array> {
   const partial = sent as PartialTask;
   const scans = partial.scans.map((scan, at) => ({ ...scan, input: inputs[at]! }));
-  const task = { ...partial, scans: partial.selections.map(() => scans) };
+  const ofSelector = (_: unknown, id: number) => scans.filter(({ selector }) => selector === id);
+  const task = { ...partial, scans: partial.selections.map(ofSelector) };
   const evaluation = evaluationOf(runOf(task, thread, reading), task.output);
-  const groups = await accumulated(task.output.root, evaluation);
+  const groups = await groupsOf(task.output.root, evaluation);
+  const arrays = groups.flatMap(({ state }) => state);
+  const values = new Float64Array(arrays.length * evaluation.count);
+  for (const [at, array] of arrays.entries()) values.set(array, at * evaluation.count);
   const states: EncodedStates = {
-    groups: [...groups].map((group) => ({ ...group, state: group.state.state() })),
+    groups: groups.map(({ labels, dropsName, state }) => {
+      return { labels, dropsName, arrays: state.length };
+    }),
+    values,
     warnings: [...evaluation.query.annotations.warning],
     infos: [...evaluation.query.annotations.info],
   };
   return movable(serialize(states));
 }
 
+async function groupsOf(root: Expression, evaluation: Evaluation): Promise<readonly GroupState[]> {
+  if (root.kind === 'aggregation') {
+    const groups = await accumulated(root, evaluation);
+    return [...groups].map((group) => ({ ...group, state: group.state.state() }));
+  }
+  const all = await evaluation.all(root);
+  return all.map(({ labels, dropsName, values }) => ({ labels, dropsName, state: [values] }));
+}
+
+function decodedGroups({ groups, values }: EncodedStates): readonly GroupState[] {
+  const steps = values.length / sumOf(groups, ({ arrays }) => arrays);
+  let taken = 0;
+  const next = () => values.subarray(taken * steps, ++taken * steps);
+  return groups.map(({ labels, dropsName, arrays }) => {
+    return { labels, dropsName, state: Array.from({ length: arrays }, next) };
+  });
+}
+
 /** Decodes what the subplans of a query have returned, and adds their warnings to its own. */
 function receivedBy({ scans }: MetricsTask, { root }: PromqlQuery, { warning, info }: Annotations) {
-  const entries = divisibleIn(root).flatMap(([selector, node]) => {
-    const blocks = scans[selector]!.flatMap(({ input }) => blocksOf(input));
+  const entries = divisibleIn(root).flatMap(({ selectors, node }) => {
+    const blocks = scans[selectors[0]!]!.flatMap(({ input }) => blocksOf(input));
     const all = blocks.map((block) => deserialize(block) as EncodedStates);
     for (const text of all.flatMap(({ warnings }) => warnings)) warning.add(text);
     for (const text of all.flatMap(({ infos }) => infos)) info.add(text);
-    return all.length === 0 ? [] : [[node, all.flatMap(({ groups }) => groups)] as const];
+    return all.length === 0 ? [] : [[node, all.flatMap(decodedGroups)] as const];
   });
   return new Map(entries);
 }

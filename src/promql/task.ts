@@ -1,7 +1,7 @@
 /** What a client asks of a table's metrics, and the work that a query worker gets for it. */
-import type { Scan } from '../operators/api.ts';
+import type { Scan, Share } from '../operators/api.ts';
 import type { Selection } from './evaluate/steps.ts';
-import type { Aggregation, Expression, Steps } from './parse/ast.ts';
+import type { Expression, Steps } from './parse/ast.ts';
 import type { OtlpNames, ValueColumn } from './storage/table-metrics.ts';
 
 /** How far an instant selector looks back for a sample, as in Prometheus. */
@@ -77,13 +77,22 @@ export interface MetricsTask extends MetricsRequest {
   readonly waitingBytesMax: number;
   /** Present if SQL reads the result. */
   readonly rows?: RowShape;
+  /** Present if other threads read the same scans, and this one takes only some of their series. */
+  readonly hashed?: HashedSeries;
+}
+
+/** The series whose values of these dimensions have a hash in one share of all hashes. */
+export interface HashedSeries {
+  readonly dimensions: readonly string[];
+  readonly share: Share;
 }
 
 // @format promql-subplan
-/** One aggregation of a query, over some series of its only selector. */
+/** One part of a query (divisible.ts), over some of its series. The part is the root. */
 export interface PartialTask extends Omit<MetricsTask, 'scans'> {
-  readonly output: PromqlQuery & { readonly root: Aggregation };
-  readonly scans: readonly Omit<SeriesScan, 'input'>[];
+  readonly output: PromqlQuery;
+  /** They correspond to the inputs of the subplan. */
+  readonly scans: readonly (Omit<SeriesScan, 'input'> & { readonly selector: number })[];
 }
 
 export interface RowShape {

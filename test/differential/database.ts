@@ -81,6 +81,7 @@ const LOWERED: Thresholds = {
   parallelCellsMin: 200,
   manyTextsMin: 3,
   sharedRowsMin: 1,
+  sharedSamplesMin: 1,
   mergedGroupRowsMin: 10_000,
   mergedBytesMin: 1,
   manySeriesMin: 1,

@@ -43,6 +43,23 @@ test.each([
 });
 
 test.each([
+  'sum by (region) (sum_over_time(cpu_n[10m]))',
+  'avg(cpu_d * 2) / on () count(cpu_n > 3)',
+  'topk(2, max by (host) (cpu_d))',
+  'sum(cpu_n / on (host, region) cpu_n)',
+  'max_over_time(cpu_d[10m])',
+])('threads that share the series of %s give the result of one thread', async (text) => {
+  const request = { ...queryRequest(text, steps), table: { database: 'iot', table: 'hot' } };
+  const shared = async () => (await database.fastPathCounts()).get('parallel_scan') ?? 0;
+  const expected = matrixOf((await database.promql(request, 'default')) as ApiResponse);
+  const before = await shared();
+  const found = matrixOf((await database.promql(request, 'files')) as ApiResponse);
+  expect(await shared()).toBeGreaterThan(before);
+  expect(expected).not.toEqual([]);
+  expect(differenceOf(found, expected)).toBeUndefined();
+});
+
+test.each([
   { kind: 'series' },
   { kind: 'labels' },
   { kind: 'values', label: '__name__' },

@@ -1,10 +1,9 @@
 /** Serves Prometheus's HTTP API below `/prometheus/DATABASE[/TABLE]/api/v1/`. */
-import { promisify } from 'node:util';
-import { gzip } from 'node:zlib';
 import { ServiceError } from '../../base/errors.ts';
 import { PROMQL_LENGTH_MAX } from '../../base/limits/promql.ts';
 import { QUERY_DURATION_MS_MAX } from '../../base/limits/query.ts';
 import type { BufferedRoute, HttpPage, RequestHead } from '../../http/buffered-route.ts';
+import { gzipped } from '../../http/gzip.ts';
 import {
   admissionError,
   type EndpointContext,
@@ -98,7 +97,7 @@ async function compressed(page: HttpPage, { headers }: RequestHead): Promise<Htt
     headers['accept-encoding'] ?? '',
   );
   if (!isAccepted || page.body.length < GZIP_BYTES_MIN) return page;
-  const body = await promisify(gzip)(page.body, { level: 1, chunkSize: 128 * 1024 });
+  const body = await gzipped(typeof page.body === 'string' ? Buffer.from(page.body) : page.body);
   return {
     ...page,
     body,

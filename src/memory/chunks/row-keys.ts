@@ -101,6 +101,26 @@ export class ChunkTimes {
     }
   }
 
+  /**
+   * Like copy(), but writes milliseconds, given those of row 0. Returns false, and writes nothing,
+   * unless the encoding shows that all times are whole milliseconds apart.
+   */
+  copyMs(from: number, until: number, firstMs: number, out: Float64Array, to: number): boolean {
+    const { ints, at, encoding } = this;
+    const shift = to - from;
+    if (encoding === OFFSET_TIMES) {
+      for (let row = from; row < until; row++)
+        out[shift + row] = firstMs + ints[at + OFFSETS + row]!;
+      return true;
+    }
+    const nanos = ints[at + STEP + 1]! * LIMB + (ints[at + STEP]! >>> 0);
+    if (encoding === PLAIN || !Number.isSafeInteger(nanos) || nanos % OFFSET_NANOS !== 0)
+      return false;
+    const stepMs = nanos / OFFSET_NANOS;
+    for (let row = from; row < until; row++) out[shift + row] = firstMs + row * stepMs;
+    return true;
+  }
+
   #count(out: Int32Array, from: number, until: number): void {
     const stepLo = this.ints[this.at + STEP]!;
     const stepHi = this.ints[this.at + STEP + 1]!;

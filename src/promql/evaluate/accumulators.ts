@@ -54,8 +54,10 @@ class Count implements Accumulator {
 
   merge([added]: readonly Float64Array[]): void {
     const counts = this.#counts;
-    for (const [step, count] of added!.entries())
+    for (let step = 0; step < counts.length; step++) {
+      const count = added![step]!;
       if (count !== ABSENT) counts[step] = counts[step] === ABSENT ? count : counts[step]! + count;
+    }
   }
 }
 
@@ -95,50 +97,67 @@ class Sum implements Accumulator {
 
   merge([sums, errors]: readonly Float64Array[]): void {
     this.add(sums!);
-    for (const [step, error] of errors!.entries()) this.#errors[step]! += error;
+    for (let step = 0; step < sums!.length; step++) this.#errors[step]! += errors![step]!;
   }
 }
 
+/** A sum of fewer than 2^32 smaller values than this cannot overflow. */
+const HUGE = 1e290;
+
 class Mean implements Accumulator {
+  readonly #evaluation: Evaluation;
   readonly #count: Count;
   readonly #sum: Sum;
-  /** Replaces the sum where that overflows. */
-  readonly #scaled: Sum;
+  /** Replaces the sum where that overflows. It is kept from the first huge value on. */
+  #scaled: Sum | undefined;
 
   constructor(evaluation: Evaluation) {
+    this.#evaluation = evaluation;
     this.#count = new Count(evaluation);
     this.#sum = new Sum(evaluation);
-    this.#scaled = new Sum(evaluation);
   }
 
   add(values: Float64Array): void {
+    if (this.#scaled || hasHugeValue(values)) this.#scaledSum().add(values, OVERFLOW_SCALE);
     this.#count.add(values);
     this.#sum.add(values);
-    this.#scaled.add(values, OVERFLOW_SCALE);
   }
 
   result(): Float64Array {
-    const [counts, sums, scaled] = [
-      this.#count.result(),
-      this.#sum.result(),
-      this.#scaled.result(),
-    ];
+    const [counts, sums] = [this.#count.result(), this.#sum.result()];
+    const scaled = this.#scaled?.result();
     for (let step = 0; step < sums.length; step++) {
-      if (!Number.isFinite(sums[step])) sums[step] = scaled[step]! / counts[step]! / OVERFLOW_SCALE;
+      if (scaled && !Number.isFinite(sums[step]))
+        sums[step] = scaled[step]! / counts[step]! / OVERFLOW_SCALE;
       else if (sums[step] !== ABSENT) sums[step]! /= counts[step]!;
     }
     return sums;
   }
 
   state(): readonly Float64Array[] {
-    return [...this.#count.state(), ...this.#sum.state(), ...this.#scaled.state()];
+    return [...this.#count.state(), ...this.#sum.state(), ...(this.#scaled?.state() ?? [])];
   }
 
   merge(state: readonly Float64Array[]): void {
+    if (state.length > 3) this.#scaledSum().merge(state.slice(3));
+    else this.#scaled?.add(state[1]!, OVERFLOW_SCALE);
     this.#count.merge(state);
     this.#sum.merge(state.slice(1));
-    this.#scaled.merge(state.slice(3));
   }
+
+  /** Call it before a value is added to the plain sum, with which the scaled one begins. */
+  #scaledSum(): Sum {
+    if (this.#scaled === undefined) {
+      this.#scaled = new Sum(this.#evaluation);
+      this.#scaled.add(this.#sum.state()[0]!, OVERFLOW_SCALE);
+    }
+    return this.#scaled;
+  }
+}
+
+function hasHugeValue(values: Float64Array): boolean {
+  for (let step = 0; step < values.length; step++) if (Math.abs(values[step]!) > HUGE) return true;
+  return false;
 }
 
 class Extreme implements Accumulator {

@@ -18,6 +18,11 @@ export async function evaluate(
   evaluation: Evaluation,
   sink: Sink,
 ): Promise<void> {
+  const received = node.kind === 'aggregation' ? undefined : evaluation.query.received?.get(node);
+  if (received !== undefined)
+    return await evaluation.forEach(received, ({ labels, dropsName, state }) =>
+      sink({ labels, dropsName, values: state[0]! }),
+    );
   switch (node.kind) {
     case 'number':
       return sink(unlabelled(evaluation.filled(node.value)));

@@ -34,7 +34,7 @@ export interface SeriesUser {
   finish(series: readonly SampledSeries[]): Promise<void>;
 }
 
-/** The state of an accumulator for some of a group's series. */
+/** The state of an accumulator for some of a group's series, or the values of one series. */
 export interface GroupState extends Identity {
   readonly state: readonly Float64Array[];
 }
@@ -44,7 +44,7 @@ export interface QueryContext {
   readonly budget: Budget;
   readonly annotations: Annotations;
   readonly lookbackMs: number;
-  /** The aggregations whose series other processes have read. */
+  /** What other threads or processes have computed of the parts of the query (divisible.ts). */
   readonly received?: ReadonlyMap<Expression, readonly GroupState[]>;
   readonly selections: readonly Selection[];
   select(selector: number, user: SeriesUser): Promise<void>;

@@ -32,7 +32,7 @@ export function grouper({ names, isListed }: Grouping): (labels: Labels) => Labe
 }
 
 export function isEmpty(values: Float64Array): boolean {
-  for (const value of values) if (value !== ABSENT) return false;
+  for (let step = 0; step < values.length; step++) if (values[step] !== ABSENT) return false;
   return true;
 }
 

@@ -17,8 +17,11 @@ const HALVES = new Int32Array(loops.memory.buffer);
 const DOUBLES = new Float64Array(loops.memory.buffer);
 
 export function msAt(halves: Int32Array, row: number): number {
-  const high = halves[2 * row + 1]!;
-  return high * LIMB_MS + Math.floor((high * LIMB_NANOS + (halves[2 * row]! >>> 0)) / 1e6);
+  return msOf(halves[2 * row]!, halves[2 * row + 1]!);
+}
+
+export function msOf(low: number, high: number): number {
+  return high * LIMB_MS + Math.floor((high * LIMB_NANOS + (low >>> 0)) / 1e6);
 }
 
 export function nanosWithinMs(halves: Int32Array, row: number): number {

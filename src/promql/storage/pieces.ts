@@ -11,7 +11,7 @@ import {
 } from '../../scan/api.ts';
 import { ABSENT, NEXT_TO_ABSENT, type Samples } from '../samples.ts';
 import { ARRIVAL, type Arrivals, copyRanks } from './arrivals.ts';
-import { copyTimes, msAt } from './milliseconds.ts';
+import { copyTimes, msAt, msOf } from './milliseconds.ts';
 import { UNMERGED } from './mixed-rows.ts';
 import { isStaleColumn, storedColumnsOf, type ValueColumn } from './table-metrics.ts';
 
@@ -32,20 +32,31 @@ const SPARE_CELLS_MAX = 1024;
 /** The halves of the times of one slice. */
 const NANOS = new Int32Array(2 * CHUNK_ROWS_MAX);
 
-const ABSENT_BYTES = Buffer.from(Float64Array.of(ABSENT).buffer);
-/** From this many values on, a search for bytes is faster than one for a number. */
-const SEARCHED_BYTES_ROWS_MIN = 256;
-
-function copyDoubles(doubles: Float64Array, lane: Float64Array, at: number): void {
-  lane.set(doubles, at);
-  const isClear =
-    doubles.length >= SEARCHED_BYTES_ROWS_MIN &&
-    !Buffer.from(doubles.buffer, doubles.byteOffset, doubles.byteLength).includes(ABSENT_BYTES);
-  if (isClear) return;
-  // The copy is searched, because that is faster than a search of shared memory.
+/** A loop is several times as fast as set() for shared memory, and can test each value as well. */
+function copyDoubles(
+  doubles: Float64Array,
+  from: number,
+  until: number,
+  lane: Float64Array,
+  to: number,
+): void {
   const absent = +ABSENT;
-  for (let row = at, end = at + doubles.length; row < end; row++)
-    if (lane[row] === absent) lane[row] = NEXT_TO_ABSENT;
+  for (let row = from, at = to; row < until; row++, at++) {
+    const value = doubles[row]!;
+    lane[at] = value;
+    if (value === absent) lane[at] = NEXT_TO_ABSENT;
+  }
+}
+
+const ABSENT_BYTES = Buffer.from(Float64Array.of(ABSENT).buffer);
+
+/** Like copyDoubles(), for memory that is not shared. There, native copies and searches are faster. */
+function copyDecoded(doubles: Float64Array, lane: Float64Array, to: number): void {
+  const { buffer, byteOffset, byteLength, length } = doubles;
+  const isShort = length < 256;
+  if (isShort || Buffer.from(buffer, byteOffset, byteLength).includes(ABSENT_BYTES))
+    copyDoubles(doubles, 0, length, lane, to);
+  else lane.set(doubles, to);
 }
 
 /** Takes in the rows that have been copied, of which `isValid` gets the offsets. */
@@ -100,20 +111,20 @@ export class TileColumn {
     if (!this.hasValues(slice)) return;
     const { from, until } = this.#rows;
     const views = this.#views;
-    this.tile.reader.timesOf(slice).copy(from, until, NANOS, 0);
-    copyTimes(NANOS, 0, until - from, samples);
-    if (samples.ranks.length > 0) copyRanks(NANOS, this.#arrivals(), [0, until - from], samples);
+    const times = this.tile.reader.timesOf(slice).seek(0);
+    const hasRanks = samples.ranks.length > 0;
+    const firstMs = msOf(times.lo, times.hi);
+    if (hasRanks || !times.copyMs(from, until, firstMs, samples.times, samples.count)) {
+      times.copy(from, until, NANOS, 0);
+      copyTimes(NANOS, 0, until - from, samples);
+    }
+    if (hasRanks) copyRanks(NANOS, this.#arrivals(), [0, until - from], samples);
     for (let at = 0; at < views.length; at++) {
       if (at > 0) views[at]!.bind(this.#rows);
       const { base, doubles, bytes } = views[at]!;
       if (this.#column.type === 'boolean')
         samples.values.set(bytes.subarray(base + from, base + until), samples.count);
-      else
-        copyDoubles(
-          doubles.subarray(base + from, base + until),
-          samples.lanes[1 + at]!,
-          samples.count,
-        );
+      else copyDoubles(doubles, base + from, base + until, samples.lanes[1 + at]!, samples.count);
     }
     const { valid } = views[0]!;
     addRows(samples, until - from, this.#column, valid && ((row) => valid[from + row] === 1));
@@ -211,7 +222,7 @@ export class ObjectPiece implements Piece {
     if (samples.ranks.length > 0)
       copyRanks(cells32, arrivalsIn(vectors[lanes]), [from, until], samples);
     for (let lane = 1; lane < lanes; lane++)
-      copyDoubles(doublesOf(vectors[lane]!, from, until), samples.lanes[lane]!, samples.count);
+      copyDecoded(doublesOf(vectors[lane]!, from, until), samples.lanes[lane]!, samples.count);
     const values = vectors[1]!;
     const isValid = values.allValid ? undefined : (row: number) => !values.isNull(from + row);
     addRows(samples, until - from, this.#column, isValid);

@@ -23,6 +23,7 @@ import { labelsTest } from '../matchers.ts';
 import type { MetricsTask, SeriesScan } from '../task.ts';
 import { ARRIVAL } from './arrivals.ts';
 import { ObjectPiece, type Piece, SliceViews, TileColumn, TilePiece } from './pieces.ts';
+import { SeriesShare } from './series-share.ts';
 import { sealedLabels, storedLabels } from './stored-labels.ts';
 import { storedColumnsOf, type ValueColumn } from './table-metrics.ts';
 
@@ -49,6 +50,7 @@ export class ScannedSeries {
   readonly #reading: ReturnType<typeof contextOf>;
   readonly #matches: (labels: Labels) => boolean;
   readonly #views = new SliceViews();
+  readonly #share: SeriesShare | undefined;
 
   static allOf(run: TaskRun, selection: number): readonly ScannedSeries[] {
     const matches = labelsTest(run.task.selections[selection]!.matchers);
@@ -62,6 +64,7 @@ export class ScannedSeries {
       ? { ...scan, dimensions: dimensions.map((each) => renamed.get(each) ?? each) }
       : scan;
     this.#matches = matches;
+    this.#share = run.task.hashed && new SeriesShare(run.task.hashed, dimensions);
     this.#reading = contextOf(input, run.reading);
     this.files = input.splits.flatMap((split) =>
       (split.kind === 'object' || split.kind === 'overlap') && !isInMemory(split) ? split : [],
@@ -90,11 +93,13 @@ export class ScannedSeries {
       const readers = new Map(
         columns.map((each) => [each, new TileColumn(tile, floorMs(minTime), each, this.#views)]),
       );
+      const isOwn = this.#share?.testOf(tile);
       for (let from = 0, until = 0; from < reader.sliceCount; from = until) {
         const id = reader.seriesOf(from);
         while (until < reader.sliceCount && reader.seriesOf(until) === id) until++;
         // In a subplan, the filter also leaves out series that the matchers select.
-        if (passes(tile, id) === true) this.#inSlices(tile, [from, until], readers, visit);
+        if (isOwn?.(id) !== false && passes(tile, id) === true)
+          this.#inSlices(tile, [from, until], readers, visit);
         if (budget.spend(SERIES_WORK * columns.length)) await budget.pause();
       }
     }
@@ -105,9 +110,11 @@ export class ScannedSeries {
     const { budget } = this.#run;
     for (const tile of tiles) {
       const { reader, dictionary } = tile;
+      const isOwn = this.#share?.testOf(tile);
       for (const id of new Set(
         Array.from({ length: reader.sliceCount }, (_, at) => reader.seriesOf(at)),
       )) {
+        if (isOwn?.(id) === false) continue;
         const measure = dictionary.text(reader.measureCode(id));
         const stem = storedLabels(this.#scan, tile, id, measure);
         const all = this.#columnsOf(measure).map((column) => this.#labelsOf(stem, column));
@@ -145,6 +152,7 @@ export class ScannedSeries {
     );
     const entries: ObjectEntry<Series>[] = [];
     for (const { definition, rows, stretches } of placedSeries(located!)) {
+      if (this.#share?.has(definition) === false) continue;
       const columns = this.#columnsOf(definition.measureName).filter(({ columnId }) =>
         stored.has(columnId),
       );

@@ -30,6 +30,7 @@ import type { PlannedMetrics } from './plan-metrics.ts';
 import { ScannedTable } from './scanned-table.ts';
 import { chooseSubplans } from './subplans/choose-subplans.ts';
 import { sentSelection } from './subplans/promql-subplans.ts';
+import { sharedByThreads } from './subplans/promql-threads.ts';
 import type { Choosing } from './subplans/subplan.ts';
 
 export interface Choice {
@@ -137,7 +138,8 @@ function promqlOf(planned: PlannedMetrics, choosing: Choosing): Promql {
       })),
   );
   const bytesMax = engineBytesMax && engineBytesMax / metrics.length;
-  return { kind: 'promql', task: { ...planned, scans, bytesMax, waitingBytesMax } };
+  const task = { ...planned, scans, bytesMax, waitingBytesMax };
+  return { kind: 'promql', task: { ...task, scans: sharedByThreads(task, planned, choosing) } };
 }
 
 /** Whether SQL would be faster at sorting this result, if it has many groups. */

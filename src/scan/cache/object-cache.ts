@@ -188,6 +188,16 @@ export class ObjectCache {
     this.#queue.begin();
   }
 
+  /** Whether the missing objects could be decoded without evicting or downloading anything. */
+  hasFreeRoomFor(objects: readonly DecodableObject[]): boolean {
+    const missing = this.#missing(objects);
+    const bytes = this.#bytesOfAll(missing.map(({ resident }) => resident));
+    return (
+      this.bytes + this.#decodingBytes + bytes <= this.bytesMax &&
+      missing.every(({ file }) => this.#options.magnetic.isAvailableLocally(file))
+    );
+  }
+
   /** Whether all the objects fit in the cache and are likely to be queried again. */
   #isWorthDecoding(
     objects: readonly DecodableObject[],

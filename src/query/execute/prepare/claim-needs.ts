@@ -92,7 +92,7 @@ export function requestFromCaches(
     lastValueCache?.want(table, objects, measures);
   if (objectCache === undefined) return;
   for (const requests of wantedColumns) objectCache.columns.want(requests);
-  for (const { scanned, objects: wanted } of wantedSeries) {
+  for (const { scanned, objects: wanted, isOptional } of wantedSeries) {
     const objects = wanted.filter((object) =>
       isDecodable(object, scanned.measures, objectCache.textBytesMax),
     );
@@ -101,7 +101,9 @@ export function requestFromCaches(
     const cellsMax = sharing?.readers().length ? sharing.cellsMax : undefined;
     const byKey = new Map(objects.map((object) => [object.key, object]));
     const splits = new ScanSplits(scanned, snapshot.table(scanned.table.id), magnetic);
-    objectCache.want(splits.objects(objects), cellsMax, ({ file, resident }) => {
+    const decodable = splits.objects(objects);
+    if (isOptional && !objectCache.hasFreeRoomFor(decodable)) continue;
+    objectCache.want(decodable, cellsMax, ({ file, resident }) => {
       const object = assertDefined(byKey.get(file.key), 'a requested object');
       const isKept = ({ id, textBytes }: CachedObject['columns'][number]): boolean =>
         textBytes === undefined || resident.columns.some((column) => column.id === id);

@@ -90,9 +90,9 @@ export class ScanCaches {
   }
 
   /** Requests objects from the object cache. */
-  requestSeries(scanned: ScannedTable, objects: readonly TileObject[]): void {
+  requestSeries(scanned: ScannedTable, objects: readonly TileObject[], isOptional = false): void {
     if (this.#resources.objectCache === undefined || this.#hasRequested(scanned)) return;
-    this.#needs.wantedSeries.push({ scanned, objects });
+    this.#needs.wantedSeries.push({ scanned, objects, isOptional });
   }
 
   /**

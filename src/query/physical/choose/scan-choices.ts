@@ -203,11 +203,18 @@ export class ScanChoices {
 
   /** Returns the scan of a PromQL or remote-read selector, which is read one series at a time. */
   series(scanned: ScannedTable): Omit<SeriesScan, keyof MetricMapping> {
-    const { sources } = this.open(scanned);
+    const { sources, lookups } = this.open(scanned);
     const { scan: scanId, seriesFilters = [] } = scanned.plan;
     const files = uncachedOf(sources);
     if (files.length > 0 && !scanned.needsLastRowsOnly)
       this.#caches.requestSeries(scanned, hotAndSealed(sources).objects);
+    // Dashboards ask for the same metrics again and again, and a lookup decodes their pages each time.
+    const lookedUp = [...(lookups?.rows.keys() ?? [])];
+    const { cachedSeriesRowsMin } = this.#resources.thresholds;
+    const isLong = ({ rows, series }: TileObject) =>
+      rows >= cachedSeriesRowsMin * (series?.count ?? 0);
+    if (lookedUp.length > 0 && lookedUp.every(isLong) && !scanned.needsLastRowsOnly)
+      this.#caches.requestSeries(scanned, lookedUp, true);
     // Files are fetched ahead in the order in which they will be read.
     const objects = sources.objects.toSorted((a, b) => Number(a.minTime - b.minTime));
     const splits = this.#splits(scanned).all({ ...sources, objects });

@@ -119,6 +119,8 @@ export interface Needs {
   readonly wantedSeries: {
     readonly scanned: ScannedTable;
     readonly objects: readonly TileObject[];
+    /** Whether the objects are wanted only if nothing has to be evicted or downloaded for them. */
+    readonly isOptional?: boolean;
   }[];
   readonly wantedLastValues: LastValuesRequest[];
 }

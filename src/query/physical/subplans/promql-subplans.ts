@@ -36,7 +36,11 @@ import type { Choosing } from './subplan.ts';
  * inside SQL has none, because only the direct inputs of a plan's root can have subplans.
  */
 function aggregationsOf({ output, rows }: PlannedMetrics) {
-  return new Map(output.kind === 'query' && !rows ? divisibleIn(output.root) : []);
+  const parts = output.kind === 'query' && !rows ? divisibleIn(output.root) : [];
+  const simple = parts.filter(
+    ({ node, matchings }) => node.kind === 'aggregation' && !matchings[0],
+  );
+  return new Map(simple.map(({ selectors, node }) => [selectors[0]!, node]));
 }
 
 /** Returns the first scan that would be divided, and the id of its key. */
@@ -139,6 +143,7 @@ export function sentSelection(
     scans: scans.map((scan) => ({
       ...plans.find(({ plan }) => plan.scan === scan.scanned.plan.scan)!.mapping,
       dimensions: tableOf(scan).schema.dimensions,
+      selector,
     })),
     bytesMax: resources.engineBytesMax,
     waitingBytesMax: resources.thresholds.waitingSampleBytesMax,
