@@ -44,7 +44,6 @@ export {
 export {
   alwaysFits,
   fitsKernel,
-  keptValues,
   kernelCells,
   overlapCells,
   type SampledValues,

@@ -76,7 +76,7 @@ export function fitsKernel(
 }
 
 /** Returns an upper bound on the distinct values that percentiles and distinct counts keep. */
-export function keptValues(
+function keptValues(
   kernel: ScanKernel,
   extents: readonly Extent[],
   seriesGroups = Infinity,

@@ -15,7 +15,7 @@
 export { EarlierRows } from './cache/earlier-rows.ts';
 export { LastValueCache } from './cache/last-value-cache.ts';
 export { ObjectCache } from './cache/object-cache.ts';
-export { type OpenOperator, openOperator } from './execute/execute.ts';
+export { openOperator } from './execute/execute.ts';
 export {
   contextOf,
   meterCursors,
@@ -26,6 +26,7 @@ export {
 } from './execute/meters.ts';
 export { readObjectTiles } from './execute/object-tiles.ts';
 export { openRows, openTile } from './execute/open-tiles.ts';
+export type { OpenOperator } from './execute/operator-output.ts';
 export { type ReadRequest, type ReadResult, serveRead } from './execute/read-request.ts';
 export { resultBlocks } from './execute/row-blocks.ts';
 export {

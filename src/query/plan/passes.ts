@@ -17,7 +17,14 @@
 
 import { noOtherFields } from '../../base/fast-paths.ts';
 import { sumOf } from '../../base/numbers/arithmetic.ts';
-import { anyWithin, expressionsOf, inputsOf, isVolatileCall, subqueryOf, walk } from '../analyse/tree.ts';
+import {
+  anyWithin,
+  expressionsOf,
+  inputsOf,
+  isVolatileCall,
+  subqueryOf,
+  walk,
+} from '../analyse/tree.ts';
 import type {
   AggregateCall,
   Column,

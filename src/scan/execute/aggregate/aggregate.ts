@@ -29,8 +29,8 @@ import { mergedBytes, type PartialGroups } from '../../kernel/groups/partial-gro
 import { KernelRun } from '../../kernel/kernel-run.ts';
 import { resultColumns } from '../../kernel/states/aggregate-states.ts';
 import type { ReadingThread } from '../../read/read-context.ts';
-import type { OpenOperator, OperatorOutput } from '../execute.ts';
 import { counted, type RunContext, readingOf } from '../meters.ts';
+import type { OpenOperator, OperatorOutput } from '../operator-output.ts';
 import { ReceivedRows } from '../row-blocks.ts';
 import { type OpenAggregate, openAggregate, readGroupBlocks } from './group-blocks.ts';
 import { GroupsSource } from './groups-source.ts';
