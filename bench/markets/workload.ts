@@ -67,8 +67,9 @@ const ANALYSES: readonly MarketQuery[] = [
     0,
     `SELECT count(*), avg(n), max(n) FROM (SELECT symbol, session, count(*) AS n FROM (
        SELECT symbol, sum(is_first) OVER (${BY_SYMBOL}) AS session FROM (
-         SELECT symbol, time, CASE WHEN time <= lag(time) OVER (${BY_SYMBOL}) + 15m THEN 0 ELSE 1 END
-           AS is_first FROM bench.quotes)) GROUP BY symbol, session)`,
+         SELECT symbol, time,
+           CASE WHEN time <= lag(time) OVER (${BY_SYMBOL}) + 15m THEN 0 ELSE 1 END AS is_first
+         FROM bench.quotes)) GROUP BY symbol, session)`,
   ),
   analysis(
     'sum of rises',

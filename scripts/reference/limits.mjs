@@ -24,6 +24,7 @@ export const LIMIT_MODULES = [
   'series-index',
   'range-reads',
   'views',
+  'alerts',
   'substrate',
   'backup',
   'cluster',

@@ -105,11 +105,20 @@ export interface Caller {
  * all users, because it could then act as any of them.
  */
 export function isAdministrator(caller: Pick<Caller, 'require'>): boolean {
+  return isAllowed(caller, 'iam:CreateAccessKey', 'user/*');
+}
+
+/** Like Caller.require(), but returns false instead of throwing. */
+export function isAllowed(
+  caller: Pick<Caller, 'require'>,
+  action: Action,
+  resource: string,
+): boolean {
   try {
-    caller.require('iam:CreateAccessKey', 'user/*');
+    caller.require(action, resource);
     return true;
   } catch (error) {
-    if (error instanceof ServiceError) return false;
+    if (error instanceof ServiceError && error.name === 'AccessDeniedException') return false;
     throw error;
   }
 }

@@ -127,6 +127,16 @@ export {
   type TileDifference,
   type TileOperation,
 } from './operations.ts';
+export { brokenRulesError, rulesOf, rulesReading } from './rules/decide-rule.ts';
+export type {
+  PromqlSource,
+  RuleChange,
+  RuleDefinition,
+  RuleEntry,
+  RuleGroup,
+  Templates,
+} from './rules/rule.ts';
+export { intervalText, ruleStatement } from './rules/rule-statement.ts';
 export {
   attributeNameError,
   dimensionNameError,

@@ -104,6 +104,8 @@ function changeOf(
     case 'scheduled-query-switched':
     case 'scheduled-query-ran':
     case 'scheduled-query-deleted':
+    case 'rule-defined':
+    case 'rule-dropped':
     case 'user-changed':
     case 'user-deleted':
     case 'batch-load-created':

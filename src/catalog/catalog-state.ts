@@ -151,7 +151,7 @@ export function stateWithTable(table: TableEntry): AccountState {
 export function onlyTables(state: CatalogState, tables: readonly TableEntry[]): CatalogState {
   const ids = new Set(tables.map(({ id }) => id));
   const accounts = [...state.accounts].map(([key, { databases, databaseNames }]) => {
-    const reduced = [...databases].map(([name, database]) => {
+    const reduced = [...databases].map(([name, { rules: _, ...database }]) => {
       const kept = [...database.tables].filter(([, id]) => ids.has(id));
       return [name, { ...database, tables: PersistentMap.of(kept) }] as const;
     });

@@ -26,6 +26,7 @@ import type { Decision } from './decision.ts';
 import type { TableTraits } from './kinds/table-traits.ts';
 import type { Compatibility } from './log/compatibility.ts';
 import type { Commit, Operation, TableChange } from './operations.ts';
+import type { RuleChange } from './rules/rule.ts';
 import type {
   DatabaseEntry,
   MagneticWrites,
@@ -255,6 +256,9 @@ export interface AccountCatalog {
   listScheduledQueries(page: PageRequest): Page<ScheduledQueryEntry>;
   /** Resolves with false if another process has recorded the same run, or the query is deleted. */
   recordScheduledRun(id: string, run: FinishedRun): Promise<boolean>;
+
+  /** Creates, replaces, pauses or drops an alert or a recording rule. */
+  changeRule(change: RuleChange): Promise<void>;
 
   /** Throws ResourceNotFoundException. */
   batchLoad(id: string): BatchLoadEntry;

@@ -81,6 +81,16 @@ export function changedAccount(state: AccountState, operation: AccountOperation)
         ...state,
         scheduledQueries: foldScheduledQueries(state.scheduledQueries, operation),
       };
+    case 'rule-defined':
+    case 'rule-dropped': {
+      const database = databaseOf(state, operation.database);
+      const before = database.rules ?? PersistentMap.empty();
+      const rules =
+        operation.kind === 'rule-defined'
+          ? before.with(operation.rule.name, operation.rule)
+          : before.without(operation.name);
+      return withDatabase(state, { ...database, rules });
+    }
     case 'batch-load-created':
     case 'batch-load-moved':
     case 'batch-load-forgotten':

@@ -70,6 +70,8 @@ import type { Compatibility } from './log/compatibility.ts';
 import { featureNeededBy } from './log/record-versions.ts';
 import { missingDatabase, missingResource } from './missing.ts';
 import { batchOf, type Operation } from './operations.ts';
+import { decideRuleChange } from './rules/decide-rule.ts';
+import type { RuleChange } from './rules/rule.ts';
 import { decideAlterTable } from './tables/decide-alter-table.ts';
 import {
   decideCreateDatabase,
@@ -317,6 +319,11 @@ export class FoldedAccount implements AccountCatalog {
       return decision;
     });
     return decision !== undefined;
+  }
+
+  async changeRule(change: RuleChange): Promise<void> {
+    const atMs = this.#nowMs;
+    await this.#change((state) => decideRuleChange(state, change, atMs));
   }
 
   batchLoad(id: string): BatchLoadEntry {

@@ -22,6 +22,7 @@ import type { Placement } from './accounts/placement.ts';
 import type { ScheduledQueryDefinition, ScheduledRun } from './accounts/scheduled-query.ts';
 import type { UserEntry } from './accounts/user.ts';
 import type { TableTraits } from './kinds/table-traits.ts';
+import type { RuleEntry } from './rules/rule.ts';
 import type { AccountKey, MagneticWrites, PartitionKey, Retention, Tag } from './tables/entries.ts';
 import type { SchemaAdditions, SchemaJson } from './tables/table-schema.ts';
 import type { TypeChange } from './tables/type-change.ts';
@@ -206,6 +207,17 @@ export type ScheduledQueryOperation =
   | ScheduledQuerySwitched
   | ScheduledQueryRan
   | ScheduledQueryDeleted;
+
+/** Creates an alert or a recording rule, or replaces the one with its name. */
+export interface RuleDefined extends OperationOf<'rule-defined'> {
+  readonly database: DatabaseId;
+  readonly rule: RuleEntry;
+}
+
+export interface RuleDropped extends OperationOf<'rule-dropped'> {
+  readonly database: DatabaseId;
+  readonly name: string;
+}
 
 export interface BatchLoadCreated extends OperationOf<'batch-load-created'> {
   /** Id of the user for whom the task runs; absent for the account's owner. */
@@ -544,6 +556,8 @@ export type AccountOperation =
   | UserChanged
   | UserDeleted
   | ScheduledQueryOperation
+  | RuleDefined
+  | RuleDropped
   | BatchLoadOperation
   | DatabaseCreated
   | DatabaseUpdated

@@ -152,6 +152,17 @@ export interface ExportFlags extends EndpointFlags {
   readonly connections: string;
 }
 
+export interface RulesFlags extends EndpointFlags {
+  readonly database: string;
+  readonly table: string;
+  readonly interval: string;
+  readonly notify?: string;
+  readonly create?: boolean;
+  readonly replace?: boolean;
+  readonly prune?: boolean;
+  readonly dryRun?: boolean;
+}
+
 export interface HistoryFlags extends EndpointFlags {
   readonly source: string;
   readonly database: string;

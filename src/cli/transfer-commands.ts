@@ -7,6 +7,7 @@ import type {
   ExportFlags,
   HistoryFlags,
   ImportFlags,
+  RulesFlags,
   TimestreamFlags,
 } from './flags.ts';
 import { aliasedFlag, choice, examples } from './help.ts';
@@ -54,6 +55,7 @@ export function addImport(program: Command): void {
     'VictoriaMetrics, or a file of its export',
     'http://127.0.0.1:8428',
   );
+  addRules(files);
 }
 
 /** Expands `--table plant.sensors` to `--database plant --table sensors`. */
@@ -215,6 +217,27 @@ function addHistory(
     .action(async (flags: HistoryFlags) => {
       const { importHistory } = await import('./transfer/history/import-history.ts');
       await importHistory(store, flags);
+    });
+}
+
+function addRules(files: Command): void {
+  withEndpoint(files.command('prometheus-rules <files...>'))
+    .description("create alerts and recording rules from Prometheus's rule files")
+    .addHelpText(
+      'before',
+      examples('tessera import prometheus-rules rules/*.yml --database metrics'),
+    )
+    .requiredOption('--database <name>', 'database of the rules and of their table')
+    .option('--table <name>', 'table that the rules read, and that they record to', 'prometheus')
+    .option('--interval <duration>', 'time between evaluations for groups without one', '1m')
+    .option('--notify <names>', 'destinations of the alerts, separated by commas [default: all]')
+    .option('--create', 'create the database and table if they do not exist')
+    .option('--replace', 'also replace rules of the same name that came from elsewhere')
+    .option('--prune', 'drop the rules that came from these files, and that they no longer have')
+    .option('--dry-run', 'check the rules without changing anything')
+    .action(async (paths: string[], flags: RulesFlags) => {
+      const { importRules } = await import('./rules/import-rules.ts');
+      await importRules(paths, flags);
     });
 }
 

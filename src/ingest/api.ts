@@ -12,6 +12,7 @@ export {
   SCALAR_SHAPES,
   TIMESTAMP_IS_INVALID,
 } from './batch/measure-shape.ts';
+export { isVerbatim, type Label, metricSeries, SAMPLE_RULES } from './batch/metric-series.ts';
 export { packStrings, StringPacker, unpackStrings } from './batch/packed-strings.ts';
 export { type MeasureValue, RecordBatch, type WriteSettings } from './batch/record-batch.ts';
 export { chargeSeries, dimensionsError, Series, SeriesForm } from './batch/series.ts';

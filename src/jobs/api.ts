@@ -1,4 +1,9 @@
-/** Jobs that users define: batch loads, and scheduled queries with their notifications. */
+/** Jobs that users define: batch loads, scheduled queries and alerts, with their notifications. */
+
+export { type Alert, FAILING, isAboutRule, messageOf } from './alerts/alert.ts';
+export { groupKeyOf, type RuleStatus } from './alerts/database-rules.ts';
+export { measuresOf } from './alerts/messages.ts';
+export { RuleScheduler } from './alerts/rule-scheduler.ts';
 export { BatchLoadScheduler } from './batch-load/batch-load-scheduler.ts';
 export { ColumnLoads } from './batch-load/load-columns.ts';
 export { modelError } from './batch-load/load-plan.ts';

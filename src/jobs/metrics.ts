@@ -1,4 +1,4 @@
-/** The metrics of scheduled queries, their notifications, and batch loads. */
+/** The metrics of scheduled queries, alerts, their notifications, and batch loads. */
 import { Counter, Gauge } from 'prom-client';
 import type { Registry } from '../host/metrics/metrics.ts';
 
@@ -44,6 +44,57 @@ export function notificationCounter(registry: Registry): NotificationCounter {
     labelNames: ['receiver', 'outcome'],
     registers: [registry],
   });
+}
+
+export interface RuleCounters {
+  readonly evaluations: Counter<'outcome'>;
+  readonly notifications: Counter<'destination' | 'outcome'>;
+}
+
+/** The names of the rules that fail or are behind, and of the destinations that take no alerts. */
+export type RuleProblems = Readonly<
+  Record<'failing' | 'behind' | 'destinations', readonly string[]>
+>;
+
+export function ruleMetrics(registry: Registry, problems: () => RuleProblems): RuleCounters {
+  const registers = [registry];
+  const listing = (kind: keyof RuleProblems, label: string) => ({
+    labelNames: [label],
+    registers,
+    collect(this: Gauge) {
+      this.reset();
+      for (const name of problems()[kind]) this.set({ [label]: name }, 1);
+    },
+  });
+  new Gauge({
+    name: 'tessera_rules_failing',
+    help: '1 for each alert or recording rule whose last evaluation has failed',
+    ...listing('failing', 'rule'),
+  });
+  new Gauge({
+    name: 'tessera_rules_behind',
+    help: '1 for each alert or recording rule that misses evaluations',
+    ...listing('behind', 'rule'),
+  });
+  new Gauge({
+    name: 'tessera_alert_destinations_failing',
+    help: '1 for each destination to which changes of alerts cannot be delivered',
+    ...listing('destinations', 'destination'),
+  });
+  return {
+    evaluations: new Counter({
+      name: 'tessera_rule_evaluations_total',
+      help: 'Evaluations of alerts and recording rules, by outcome: ok or failed',
+      labelNames: ['outcome'],
+      registers,
+    }),
+    notifications: new Counter({
+      name: 'tessera_alert_notifications_total',
+      help: 'Attempts to send alerts, by destination and by outcome: sent, refused or failed',
+      labelNames: ['destination', 'outcome'],
+      registers,
+    }),
+  };
 }
 
 export type BatchLoadCounter = Counter<'status'>;

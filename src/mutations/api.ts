@@ -4,7 +4,7 @@
  */
 
 export type { RowsChange } from './change-rows.ts';
-export { scheduledQueriesError } from './dependent-queries.ts';
+export { dependentQueriesError } from './dependent-queries.ts';
 export { planWithCompanions } from './plan/companion-changes.ts';
 export type { Mutation } from './plan/plan-mutation.ts';
 export {

@@ -13,7 +13,7 @@ import {
 } from '../catalog/api.ts';
 import { generationsOf } from '../tiles/api.ts';
 import type { RowsChange } from './change-rows.ts';
-import { scheduledQueriesError } from './dependent-queries.ts';
+import { dependentQueriesError } from './dependent-queries.ts';
 
 /** Throws if the plan no longer fits the table, or if a view or a job needs the old type. */
 export function checkTypeChange(
@@ -39,11 +39,11 @@ export function checkTypeChange(
   const refused = `${kind === 'column' ? 'Column' : 'Measure'} '${name}' cannot change its type`;
   const error =
     dependencyError(state, { before: table, after }, refused) ??
-    scheduledQueriesError(
+    dependentQueriesError(
       {
         before: account,
         after: { ...account, tables: state.tables.with(table.id, after) },
-        table: table.name,
+        table: { database: table.database, table: table.name },
         misreadBy,
       },
       'type',

@@ -5,9 +5,16 @@ export { EvaluationError } from './errors.ts';
 export { resultLabels } from './evaluate/result-labels.ts';
 export type { GivenSeries, Selection, Windows } from './evaluate/steps.ts';
 export { downsampledFunction } from './functions/downsampled-functions.ts';
-export { entriesOf, labelsFrom } from './labels.ts';
+export {
+  entriesOf,
+  type Labels,
+  labelsFrom,
+  labelsJson,
+  labelsText,
+  labelValue,
+} from './labels.ts';
 export { acceptedValues, MATCHES, type Matcher, valueTest } from './matchers.ts';
-export { parseDuration, parseNumber } from './numbers.ts';
+export { parseDuration, parseNumber, sampleText } from './numbers.ts';
 export type { Steps } from './parse/ast.ts';
 export { parsePromql, parseSelector } from './parse/parser.ts';
 export { isNumeric } from './parse/type-errors.ts';
@@ -33,3 +40,6 @@ export type {
   PartialTask,
   SeriesScan,
 } from './task.ts';
+export { expandTemplate, shortened, type TemplateRow } from './templates/expand-template.ts';
+export { parseTemplate, type Template } from './templates/parse-template.ts';
+export type { TemplateContext } from './templates/template-functions.ts';

@@ -11,6 +11,7 @@ import type { BulkLoadsOptions } from '../bulk/api.ts';
 import type { Clock } from '../host/clock.ts';
 import type { BackupLocation } from '../host/config/backup-config.ts';
 import type { StoreConfig } from '../host/config/config.ts';
+import type { AlertDestination } from '../host/config/notification-config.ts';
 import type { Disk } from '../host/files/disk.ts';
 import type { DiskSpace, DiskSpaceOptions } from '../host/files/disk-space.ts';
 import type { MemoryBudget } from '../host/memory/memory-budget.ts';
@@ -61,6 +62,8 @@ export interface Platform {
   openBackupTarget(location: BackupLocation): Promise<Target>;
   /** Returns the configured receivers of notifications about scheduled queries. */
   openReceivers(): Promise<readonly Receiver[]>;
+  /** Returns the receiver that sends alerts to one of the configured destinations. */
+  openDestination(destination: AlertDestination): Promise<Receiver>;
   /** Terminates the process after a fatal error, without any cleanup. */
   exit(): void;
 }

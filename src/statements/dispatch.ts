@@ -32,6 +32,7 @@ import type { Committed } from '../transactions/api.ts';
 import { ChangePages, type QueryChange } from './change-pages.ts';
 import { planAlteration, runAlteration } from './ddl/alterations.ts';
 import { runDefinition } from './ddl/definitions.ts';
+import { planRuleChange, runRuleChange } from './ddl/rule-changes.ts';
 import { equalRowsWarning, type PreparedInsert, runInsert } from './insert/run-insert.ts';
 import { runMerge } from './insert/run-merge.ts';
 import { runMutation, runWithSubqueries } from './mutate/run-mutation.ts';
@@ -179,6 +180,13 @@ function other(
         await runDefinition(definition, { ...run, signal }, changes);
         return ['true', noteOn(definition) ?? []].flat();
       });
+    }
+    case 'rule-change': {
+      const columns = planRuleChange(statement);
+      const changes = changesOf(deps, run);
+      return command(columns, (signal) =>
+        runRuleChange(statement.change, { ...run, signal }, changes),
+      );
     }
     default:
       return { result: shownRows(statement, lookup, deps.engine.options.memory) };

@@ -39,6 +39,8 @@ export interface ChangeDeps {
   readonly region: string;
   /** Whether deleted and replaced rows are kept for a while. */
   readonly keepsDeleted: boolean;
+  /** Returns the names of the destinations to which an account may send alerts. */
+  readonly destinationsOf: (accountId: string) => readonly string[];
   /** The bytes by which the memory store exceeds the share that loads may fill. */
   readonly excessBytes: () => number;
 }

@@ -11,6 +11,7 @@ import type { Reader } from '../query/resolve/api.ts';
 import { analysed } from '../query/resolve/api.ts';
 import { explainResult, UNLOAD_COLUMNS, wireType } from '../query/results/api.ts';
 import { planAlteration } from './ddl/alterations.ts';
+import { planRuleChange } from './ddl/rule-changes.ts';
 import {
   ALTER_COLUMNS,
   definitionColumns,
@@ -75,6 +76,8 @@ export function* validateInSteps(
   }
   if (statement.kind === 'definition')
     return { columns: described(definitionColumns(statement.definition)), parameters: [] };
+  if (statement.kind === 'rule-change')
+    return { columns: described(planRuleChange(statement)), parameters: [] };
   if (statement.kind === 'insert') {
     const columns = described(insertColumns(statement.insertion));
     return { columns, parameters: parametersOf(statement.query) };

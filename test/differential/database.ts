@@ -7,7 +7,6 @@
 import { deserialize, serialize } from 'node:v8';
 import { endpointMetrics } from '../../src/api/common/metrics.ts';
 import { ProtocolEndpoints } from '../../src/api/common/protocol-endpoints.ts';
-import { readMetrics } from '../../src/api/prometheus/read-metrics.ts';
 import type { GenerationId, LogIndex, ShardId } from '../../src/base/brand.ts';
 import { ServiceError } from '../../src/base/errors.ts';
 import type { FastPath } from '../../src/base/fast-paths.ts';
@@ -50,7 +49,7 @@ import {
   SeriesLookups,
 } from '../../src/scan/api.ts';
 import type { ChangeDeps } from '../../src/statements/api.ts';
-import { createQueryService } from '../../src/statements/api.ts';
+import { createQueryService, readMetrics } from '../../src/statements/api.ts';
 import { InMemoryObjects } from '../../src/substrate/objects/api.ts';
 import { viewObjects } from '../../src/views/api.ts';
 import { refreshView, type ViewRefreshDeps } from '../../src/views/view-refresh.ts';
@@ -63,7 +62,7 @@ import { type IngestWorld, newIngest } from '../support/components/new-ingest.ts
 import { newMagnetic, SMALL_RANGES } from '../support/components/new-magnetic.ts';
 import { newTransactions } from '../support/components/new-transactions.ts';
 import { NO_AUDIT_LOG } from '../support/components/no-audit-log.ts';
-import { NO_QUERIES } from '../support/components/no-queries.ts';
+import { NO_QUERIES, NO_RULES } from '../support/components/no-queries.ts';
 import { stageOften } from '../support/components/stage-often.ts';
 import { SPILL_FOLDER } from '../support/servers/spill-folder.ts';
 import { forcedThresholds } from './plans/forced-thresholds.ts';
@@ -539,6 +538,7 @@ export class Database {
     protocols.open({
       ...this.world,
       queries: NO_QUERIES,
+      rules: NO_RULES,
       auditLog: NO_AUDIT_LOG,
       region: 'us-east-1',
     });
@@ -658,7 +658,12 @@ export class Database {
       scheduler: this.#maintenance,
     };
     const transactions = newTransactions(this.transactionDeps);
-    const settings = { region: 'us-east-1', keepsDeleted: true, excessBytes: () => 0 };
+    const settings = {
+      region: 'us-east-1',
+      keepsDeleted: true,
+      excessBytes: () => 0,
+      destinationsOf: () => [],
+    };
     const bulkLoads = newBulkLoads({
       ...this.transactionDeps,
       memory: this.world.memory,

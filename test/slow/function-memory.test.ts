@@ -143,7 +143,8 @@ test.each(cases.map((each) => [each.name, each] as const))('%s', async (_, own) 
 
 test('resampled series are turned into rows, also where SQL builds them', async () => {
   const resampled = `SELECT count(*), count(p.value) FROM (
-    SELECT interpolate_linear(create_time_series(time, v), sequence(min(time), max(time), 1h)) AS hourly
+    SELECT interpolate_linear(create_time_series(time, v), sequence(min(time), max(time), 1h))
+      AS hourly
     FROM ${TABLE} GROUP BY host) CROSS JOIN UNNEST(hourly) AS p (time, value)`;
   for (const hint of ['', '/*+ NO_FAST_PATHS(kernels) */ '])
     expect(await rowsOf(server.query, hint + resampled)).toEqual([['1200', '1200']]);

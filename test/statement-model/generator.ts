@@ -1,5 +1,5 @@
 /** Draws the steps of a run. A new kind of statement does not compile until it is listed here. */
-import type { AnyStatement } from '../../src/query/parse/api.ts';
+import type { AnyStatement, RuleStatement } from '../../src/query/parse/api.ts';
 import {
   createDatabase,
   createTable,
@@ -69,7 +69,10 @@ type ReadOnlyKind =
   | 'show-objects'
   | 'show-tiles';
 
-export const STATEMENTS: Record<Exclude<AnyStatement['kind'], ReadOnlyKind>, Step> = {
+/** These change no rows. The simulation of a cell checks what alerts do. */
+type RuleKind = RuleStatement['kind'];
+
+export const STATEMENTS: Record<Exclude<AnyStatement['kind'], ReadOnlyKind | RuleKind>, Step> = {
   'create-database': createDatabase,
   'alter-database': alterDatabase,
   'drop-database': dropDatabase,

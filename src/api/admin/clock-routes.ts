@@ -10,9 +10,11 @@
  * magnetic store or removing them. The routes exist only with the manual clock; /reset also
  * requires that all data is kept in memory, as on a server for tests.
  */
+
 import { ServiceError, validation } from '../../base/errors.ts';
 import { QUERY_TCU_DEFAULT } from '../../base/limits/catalog.ts';
 import type { AccountCatalog, Catalog } from '../../catalog/api.ts';
+import { rulesOf } from '../../catalog/api.ts';
 import { type ManualClock, systemClock } from '../../host/clock.ts';
 import type { BufferedRoute, HttpPage } from '../../http/buffered-route.ts';
 
@@ -107,6 +109,10 @@ export async function resetServer(server: ResettableServer): Promise<void> {
 async function clearAccount(account: AccountCatalog): Promise<void> {
   const { scheduledQueries, batchLoads, databases, users, settings } = account.state;
   for (const id of scheduledQueries.keys()) await ignoreNotFound(account.deleteScheduledQuery(id));
+  for (const { database, rule } of rulesOf(account.state)) {
+    const change = { kind: 'drop-rule', database, name: rule.name, ifExists: true } as const;
+    await ignoreNotFound(account.changeRule(change));
+  }
   for (const id of batchLoads.keys()) await account.forgetBatchLoad(id);
   for (const view of settings.views ?? []) await account.deleteView(view);
   for (const name of users.keys()) await account.changeUser(name, () => 'deleted');

@@ -129,6 +129,40 @@ const SERVER_RULES: readonly Rule[] = [
     },
   },
   {
+    name: 'rule-failing',
+    runbook: 'rule-failing',
+    isShared: true,
+    find(values) {
+      const rules = values.labelled('tessera_rules_failing', 'rule', (failing) => failing > 0);
+      if (rules.length === 0) return NOTHING;
+      const text = `The evaluation of ${someOf(rules, 'rules')} fails, so alerts may be missed.`;
+      return [[text, 'SHOW ACTIVE ALERTS and the log give the reason.']];
+    },
+  },
+  {
+    name: 'rule-behind',
+    runbook: 'rule-failing',
+    isShared: true,
+    find(values) {
+      const rules = values.labelled('tessera_rules_behind', 'rule', (behind) => behind > 0);
+      if (rules.length === 0) return NOTHING;
+      const text = `Evaluations of ${someOf(rules, 'rules')} are missed, so alerts may come late.`;
+      return [[text, 'Find the slow query with SHOW QUERIES, and narrow it or run it less often.']];
+    },
+  },
+  {
+    name: 'alerts-undelivered',
+    runbook: 'alerts-undelivered',
+    isShared: true,
+    find: (values) =>
+      values
+        .labelled('tessera_alert_destinations_failing', 'destination', (failing) => failing > 0)
+        .map((destination) => [
+          `Alerts cannot be delivered to the destination ${destination}; they are kept and sent again.`,
+          'The log has the reason, under "failed to deliver alerts".',
+        ]),
+  },
+  {
     name: 'view-incomplete',
     runbook: 'view-incomplete',
     isShared: true,
@@ -415,7 +449,7 @@ function percent(share: number): string {
   return `${Math.floor(share * 100)} %`;
 }
 
-function someOf(tables: readonly string[]): string {
-  const more = tables.length > TABLES_NAMED_MAX ? ' and other tables' : '';
-  return tables.slice(0, TABLES_NAMED_MAX).join(', ') + more;
+function someOf(names: readonly string[], what = 'tables'): string {
+  const more = names.length > TABLES_NAMED_MAX ? ` and other ${what}` : '';
+  return names.slice(0, TABLES_NAMED_MAX).join(', ') + more;
 }

@@ -13,6 +13,7 @@ import type { Clock } from '../../host/clock.ts';
 import { fencingTokensOf, isSentAgain } from '../../host/network/sent-again.ts';
 import type { BufferedRoute, HttpPage, RequestHead } from '../../http/buffered-route.ts';
 import type { RequestHeaders } from '../../http/route.ts';
+import type { RuleScheduler } from '../../jobs/api.ts';
 import type { QueryService } from '../../statements/api.ts';
 import type { Access } from './access.ts';
 import type { EndpointMetrics } from './metrics.ts';
@@ -30,6 +31,7 @@ export interface EndpointDeps extends Pick<BatchTarget, 'ingest' | 'tables'> {
   readonly clock: Clock;
   readonly catalog: AccountCatalog;
   readonly queries: QueryService;
+  readonly rules: Pick<RuleScheduler, 'statusOf'>;
 }
 
 export interface RequestDeps extends EndpointDeps {

@@ -6,7 +6,7 @@ import { exportOf, gauge } from '../../../test/support/clients/otlp.ts';
 import { accessOf } from '../../../test/support/components/access-of.ts';
 import { newIngest } from '../../../test/support/components/new-ingest.ts';
 import { NO_AUDIT_LOG } from '../../../test/support/components/no-audit-log.ts';
-import { NO_QUERIES } from '../../../test/support/components/no-queries.ts';
+import { NO_QUERIES, NO_RULES } from '../../../test/support/components/no-queries.ts';
 import { ServiceError } from '../../base/errors.ts';
 import { systemClock } from '../../host/clock.ts';
 import { createRegistry } from '../../host/metrics/metrics.ts';
@@ -29,7 +29,13 @@ async function newDoors() {
     metrics: endpointMetrics(registry),
   });
   const open = () =>
-    protocols.open({ ...world, queries: NO_QUERIES, auditLog: NO_AUDIT_LOG, region: 'us-east-1' });
+    protocols.open({
+      ...world,
+      queries: NO_QUERIES,
+      rules: NO_RULES,
+      auditLog: NO_AUDIT_LOG,
+      region: 'us-east-1',
+    });
   const post = async (
     url: string,
     body: Uint8Array | string,

@@ -28,6 +28,7 @@ export interface OpenOptions {
   readonly ingest: Ingest;
   readonly clock: Clock;
   readonly queries: QueryService;
+  readonly rules: EndpointDeps['rules'];
   /** The region of automatically created databases. */
   readonly region: string;
   readonly auditLog: AuditLog;

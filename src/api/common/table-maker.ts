@@ -4,7 +4,7 @@
  * are CreateTable's defaults.
  */
 import type { AuditLog } from '../../access/api.ts';
-import { type Action, type Caller, databaseResource, tableResource } from '../../base/caller.ts';
+import { type Caller, databaseResource, isAllowed, tableResource } from '../../base/caller.ts';
 import { ServiceError } from '../../base/errors.ts';
 import { markersOf } from '../../base/rows/metric-names.ts';
 import {
@@ -17,16 +17,6 @@ import type { Creates, Destination } from './destination.ts';
 
 function notFound(message: string): ServiceError {
   return new ServiceError('ResourceNotFoundException', message);
-}
-
-function isAllowed(caller: Caller, action: Action, resource: string): boolean {
-  try {
-    caller.require(action, resource);
-    return true;
-  } catch (error) {
-    if (error instanceof ServiceError && error.name === 'AccessDeniedException') return false;
-    throw error;
-  }
 }
 
 export class TableMaker {

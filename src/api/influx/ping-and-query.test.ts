@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { accessOf } from '../../../test/support/components/access-of.ts';
 import { newIngest } from '../../../test/support/components/new-ingest.ts';
 import { NO_AUDIT_LOG } from '../../../test/support/components/no-audit-log.ts';
-import { NO_QUERIES } from '../../../test/support/components/no-queries.ts';
+import { NO_QUERIES, NO_RULES } from '../../../test/support/components/no-queries.ts';
 import type { AccessKey } from '../../host/credentials.ts';
 import { createRegistry } from '../../host/metrics/metrics.ts';
 import { endpointMetrics } from '../common/metrics.ts';
@@ -12,7 +12,13 @@ async function newQuestions(keys?: readonly AccessKey[]) {
   const world = await newIngest();
   const metrics = endpointMetrics(createRegistry());
   const protocols = new ProtocolEndpoints({ access: accessOf(keys), metrics });
-  protocols.open({ ...world, queries: NO_QUERIES, auditLog: NO_AUDIT_LOG, region: 'us-east-1' });
+  protocols.open({
+    ...world,
+    queries: NO_QUERIES,
+    rules: NO_RULES,
+    auditLog: NO_AUDIT_LOG,
+    region: 'us-east-1',
+  });
   const ask = async (url: string, form = '') => {
     const [path, query] = url.split('?');
     const method = form === '' ? 'GET' : 'POST';

@@ -11,7 +11,7 @@
 import { OTLP_ATTRIBUTE_DEPTH_MAX } from '../../base/limits/requests.ts';
 import { BYTES, FIXED64, VARINT } from '../../codecs/protobuf/api.ts';
 import { type JsonValue, stringifyExact } from '../../http/json.ts';
-import type { Label } from '../common/metric-series.ts';
+import type { Label } from '../../ingest/api.ts';
 import { EMPTY, type Field, fieldsOf, integerOf, PointError, stringOf } from './fields.ts';
 
 const KEY = 1 * 8 + BYTES;

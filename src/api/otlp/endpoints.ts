@@ -11,9 +11,9 @@
 import { OTLP_BODY_BYTES_MAX } from '../../base/limits/requests.ts';
 import type { BufferedRoute, HttpPage, RequestHead } from '../../http/buffered-route.ts';
 import type { RequestHeaders, Route, RouteHandler } from '../../http/route.ts';
+import { SAMPLE_RULES } from '../../ingest/api.ts';
 import { type Destination, destinationOf } from '../common/destination.ts';
 import { MetricExtras } from '../common/metric-extras.ts';
-import { SAMPLE_RULES } from '../common/metric-series.ts';
 import {
   type ProtocolEndpoint,
   type Refusal,

@@ -16,8 +16,8 @@ import {
 } from '../../base/rows/metric-names.ts';
 import { utf8Length } from '../../catalog/api.ts';
 import { BYTES } from '../../codecs/protobuf/api.ts';
+import type { Label } from '../../ingest/api.ts';
 import { isIdentifying } from '../../promql/api.ts';
-import type { Label } from '../common/metric-series.ts';
 import { byName, labelOf, repeatedField } from './attributes.ts';
 import type { Metric, MetricType } from './export-request.ts';
 import { PointError, stringOf } from './fields.ts';

@@ -1,6 +1,8 @@
 /** The calls of Prometheus's HTTP API, by their paths below `/api/v1/`. */
+
 import { validation } from '../../base/errors.ts';
 import { metricDescriptions, type TableSchema } from '../../catalog/api.ts';
+import type { RuleStatus } from '../../jobs/api.ts';
 import {
   cardinalityRequest,
   checkRange,
@@ -12,6 +14,7 @@ import {
   unitWords,
 } from '../../promql/api.ts';
 import type { Parameters } from './query-parameters.ts';
+import { alertsData, rulesData } from './rule-calls.ts';
 
 export interface CallContext {
   readonly parameters: Parameters;
@@ -19,12 +22,17 @@ export interface CallContext {
   readonly schema: TableSchema | undefined;
   /** The segment of the path that names a label. */
   readonly label: string;
+  /** Returns the rules of the database, or none if the caller may not read their history. */
+  readonly rules: () => Promise<readonly RuleStatus[]>;
 }
 
-/** Returns what is to be read, or at once the member `data` of the response. */
+/** Returns what is to be read, or else the member `data` of the response. */
 export type ApiCall = (
   context: CallContext,
-) => Omit<MetricsRequest, 'table'> | { readonly data: unknown };
+) =>
+  | Omit<MetricsRequest, 'table'>
+  | { readonly data: unknown }
+  | Promise<{ readonly data: unknown }>;
 
 /** Clients choose their features by this version. */
 const BUILD = {
@@ -60,8 +68,8 @@ export const API_CALLS: Readonly<Record<string, ApiCall>> = {
     ...cardinalityRequest(Math.floor(nowMs)),
     limit: parameters.limit(),
   }),
-  rules: () => ({ data: { groups: [] } }),
-  alerts: () => ({ data: { alerts: [] } }),
+  rules: async ({ rules, parameters }) => ({ data: rulesData(await rules(), parameters) }),
+  alerts: async ({ rules }) => ({ data: alertsData(await rules()) }),
   query_exemplars: () => ({ data: [] }),
 };
 

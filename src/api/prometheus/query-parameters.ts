@@ -31,6 +31,11 @@ export class Parameters {
     return this.#all.get(name) ?? '';
   }
 
+  /** Returns the values of a parameter that may be repeated. */
+  list(name: string): readonly string[] {
+    return this.#all.getAll(name);
+  }
+
   /** Names the parameter in the errors of `parse`. Without a fallback, it is required. */
   read<T>(name: string, parse: (text: string) => T, fallback?: T): T {
     const text = this.text(name);

@@ -4,6 +4,7 @@ import { PROMQL_LENGTH_MAX } from '../../base/limits/promql.ts';
 import { QUERY_DURATION_MS_MAX } from '../../base/limits/query.ts';
 import type { BufferedRoute, HttpPage, RequestHead } from '../../http/buffered-route.ts';
 import { gzipped } from '../../http/gzip.ts';
+import { readMetrics } from '../../statements/api.ts';
 import {
   admissionError,
   type EndpointContext,
@@ -15,7 +16,7 @@ import { checkTenant } from '../common/tenants.ts';
 import { LOCATIONS, segmentsOf, tableAt } from './locations.ts';
 import { API_CALLS, type ApiCall } from './query-calls.ts';
 import { Parameters } from './query-parameters.ts';
-import { type Reader, readMetrics, requireReadable } from './read-metrics.ts';
+import { type Reader, readableRules, requireReadable } from './read-access.ts';
 
 const ERROR_TYPES: Readonly<Record<number, string>> = {
   400: 'bad_data',
@@ -116,7 +117,8 @@ async function answer(
   requireReadable(table, reader);
   const schema = catalog.findTable(table)?.schema;
   const label = segments.get('{name}') ?? '';
-  const request = call({ parameters, nowMs: clock.nowMs(), schema, label });
+  const rules = () => readableRules(table.database, reader);
+  const request = await call({ parameters, nowMs: clock.nowMs(), schema, label, rules });
   if ('data' in request) return jsonPage(200, JSON.stringify({ status: 'success', ...request }));
   const timeoutMs = Math.max(0, parameters.durationMs('timeout', Infinity));
   const timeout = timeoutMs < QUERY_DURATION_MS_MAX ? AbortSignal.timeout(timeoutMs) : undefined;

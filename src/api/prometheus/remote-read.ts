@@ -5,10 +5,11 @@ import { REMOTE_READ_BODY_BYTES_MAX } from '../../base/limits/requests.ts';
 import type { TableName } from '../../catalog/api.ts';
 import type { HttpPage, RequestHead } from '../../http/buffered-route.ts';
 import { valueTest } from '../../promql/api.ts';
+import { readMetrics } from '../../statements/api.ts';
 import type { RequestDeps } from '../common/protocol-endpoint.ts';
 import { Parameters } from './query-parameters.ts';
+import { requireReadable } from './read-access.ts';
 import { readQueries } from './read-messages.ts';
-import { readMetrics, requireReadable } from './read-metrics.ts';
 import { decompressSnappy } from './snappy.ts';
 
 export async function readSamples(

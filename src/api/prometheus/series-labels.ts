@@ -4,8 +4,7 @@ import { isUtf8 } from 'node:buffer';
 import { dataViewOf, isSameBytes } from '../../base/bytes/byte-ranges.ts';
 import { measureNameOf, NAME_LABEL } from '../../base/rows/metric-names.ts';
 import { BYTES, type ProtobufCursor } from '../../codecs/protobuf/api.ts';
-import { Series, SeriesForm, StringPacker } from '../../ingest/api.ts';
-import { isVerbatim, metricSeries } from '../common/metric-series.ts';
+import { isVerbatim, metricSeries, Series, SeriesForm, StringPacker } from '../../ingest/api.ts';
 
 const NAME_TAG = 1 * 8 + BYTES;
 const VALUE_TAG = 2 * 8 + BYTES;

@@ -6,11 +6,13 @@
  * The metadata come last. A server refuses to start without them, so an interrupted restore is
  * never mistaken for a complete one.
  */
+
 import type { GenerationId, TableId } from '../../base/brand.ts';
 import { forEachLimited } from '../../base/concurrency/for-each-limited.ts';
 import { BACKUP_COPIES_AT_ONCE_MAX } from '../../base/limits/backup.ts';
 import {
   type CatalogState,
+  rulesOf,
   storedFiles,
   type TableEntry,
   withoutStaged,
@@ -86,6 +88,8 @@ export interface RestoreSummary {
   readonly files: number;
   /** The scheduled queries that a server will run. */
   readonly enabledQueries: number;
+  /** Alerts and recording rules that are not paused. */
+  readonly runningRules: number;
   readonly losses: readonly Loss[];
 }
 
@@ -112,7 +116,19 @@ export async function restore(options: RestoreOptions): Promise<RestoreSummary> 
   const enabledQueries = [...state.accounts.values()]
     .flatMap(({ scheduledQueries }) => [...scheduledQueries.values()])
     .filter(({ isEnabled }) => isEnabled).length;
-  return { tables: tables.length, rows, objects, bytes, files, enabledQueries, losses };
+  const runningRules = [...state.accounts.values()]
+    .flatMap(rulesOf)
+    .filter(({ rule }) => !rule.isPaused).length;
+  return {
+    tables: tables.length,
+    rows,
+    objects,
+    bytes,
+    files,
+    enabledQueries,
+    runningRules,
+    losses,
+  };
 }
 
 /** Fetches the objects of these tables, or of all. Resolves with the state that has just those. */

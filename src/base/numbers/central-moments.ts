@@ -2,10 +2,10 @@
  * Computes the variance, skewness and kurtosis of any number of values in constant memory.
  *
  * The state consists of the count, the mean, and the sums of the second, third and fourth powers of
- * the distances from the mean. Unlike sums of plain powers, these stay accurate when the mean is far
- * from zero. The formulas for adding a value and for merging two samples are from Philippe Pébay,
- * "Formulas for Robust, One-Pass Parallel Computation of Covariances and Arbitrary-Order Statistical
- * Moments" (2008).
+ * the distances from the mean. Unlike sums of plain powers, these stay accurate when the mean is
+ * far from zero. The formulas for adding a value and for merging two samples are from Philippe
+ * Pébay, "Formulas for Robust, One-Pass Parallel Computation of Covariances and Arbitrary-Order
+ * Statistical Moments" (2008).
  */
 
 /** The statistics that only need the second moment. */
@@ -91,8 +91,8 @@ export class CentralMoments {
 }
 
 /**
- * Returns a variance or standard deviation, given the sum of the squared distances from the mean. It
- * is undefined if there are too few values, and NaN where it is not finite.
+ * Returns a variance or standard deviation, given the sum of the squared distances from the mean.
+ * It is undefined if there are too few values, and NaN where it is not finite.
  */
 export function spreadOf(kind: Spread, count: number, squares: number): number | undefined {
   const degrees = kind === 'stddev_samp' || kind === 'var_samp' ? count - 1 : count;

@@ -23,6 +23,9 @@ export const MONOTONIC_LABEL = '__monotonic__';
 /** A selector with this matcher reads another table or view of the database. */
 export const TABLE_LABEL = '__table__';
 
+/** The metric that is 1 for each alert while it is pending or firing. */
+export const ALERTS_METRIC = 'ALERTS';
+
 /** The measure name of a metric, in which colons are replaced. */
 export function measureNameOf(metric: string): string {
   return metric.replaceAll(':', '.');

@@ -7,6 +7,7 @@ import type { BatchLoadEntry } from '../accounts/batch-load.ts';
 import type { ScheduledQueryEntry } from '../accounts/scheduled-query.ts';
 import type { UserEntry } from '../accounts/user.ts';
 import type { AccountEntry } from '../catalog-state.ts';
+import type { RuleEntry } from '../rules/rule.ts';
 import {
   type AccountKey,
   type DatabaseEntry,
@@ -16,7 +17,11 @@ import {
 import { type SchemaJson, TableSchema } from '../tables/table-schema.ts';
 
 type TagsJson = readonly (readonly [key: string, value: string])[];
-type DatabaseJson = Omit<DatabaseEntry, 'tables' | 'tags'> & { readonly tags: TagsJson };
+type DatabaseJson = Omit<DatabaseEntry, 'tables' | 'tags' | 'rules'> & {
+  readonly tags: TagsJson;
+  /** Optional from version 14 on. They are sorted by name. */
+  readonly rules?: readonly RuleEntry[];
+};
 export type TableJson = Omit<TableEntry, 'account' | 'schema' | 'tags' | 'isStaged'> & {
   /** The stored name of `isStaged`. */
   readonly isRestoring?: true;
@@ -60,9 +65,10 @@ export function tableFromJson({ isRestoring, ...table }: TableJson): TableEntry 
 
 export function accountToJson(part: AccountEntry) {
   return {
-    databases: [...part.databases.values()].map(({ tables: _, tags, ...database }) => ({
+    databases: [...part.databases.values()].map(({ tables: _, tags, rules, ...database }) => ({
       ...database,
       tags: [...tags],
+      ...(rules && { rules: rules.sortedKeys.map((name) => rules.get(name)!) }),
     })),
     account: part.settings,
     scheduledQueries: LazyArray.of(part.scheduledQueries.values(), ({ tags, ...query }) => ({
@@ -78,10 +84,11 @@ export function accountFromJson(
   json: AccountJson,
   tablesOf: (database: string) => readonly TableEntry[],
 ): AccountEntry {
-  const databases = json.databases.map((database): [string, DatabaseEntry] => {
+  const databases = json.databases.map(({ rules, ...database }): [string, DatabaseEntry] => {
     const tables = tablesOf(database.name).map(({ name, id }): [string, TableId] => [name, id]);
     const entry = { ...database, tags: new Map(database.tags), tables: PersistentMap.of(tables) };
-    return [database.name, entry];
+    const named = rules && PersistentMap.of(rules.map((rule) => [rule.name, rule] as const));
+    return [database.name, named ? { ...entry, rules: named } : entry];
   });
   const names = json.databases.map(({ id, name }): [DatabaseId, string] => [id, name]);
   const queries = (json.scheduledQueries ?? []).map((query): [string, ScheduledQueryEntry] => [

@@ -16,7 +16,7 @@
  * (format-mark.ts). Older versions remain readable. Each also lacks what the ones listed above it
  * lack:
  *
- *  13   no staged changes or records of imports, and not marked for release 0.7.0
+ *  13   no staged changes, records of imports or rules, and not marked for release 0.7.0
  *  12   no downsampled views and no placements
  *  11   no table traits, calendar bins or retentions of databases
  *  10   no views
@@ -144,6 +144,8 @@ export const catalogModel: MetadataModel<CatalogState, CatalogRecord> = {
     'scheduled-query-switched': 1,
     'scheduled-query-ran': 1,
     'scheduled-query-deleted': 1,
+    'rule-defined': 1,
+    'rule-dropped': 1,
     'user-changed': 1,
     'user-deleted': 1,
     'batch-load-created': 1,

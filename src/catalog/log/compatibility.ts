@@ -89,6 +89,7 @@ const FEATURES = {
   'import-records': { format: 12, refusal: `Imports are recorded ${UNRESTRICTED}` },
   /** Tiles that were divided in space for their rate of writes are followed by one again. */
   'ended-stripes': { format: 12, awaitsAllMembers: true },
+  rules: { format: 12, refusal: `Alerts and recording rules can be created ${UNRESTRICTED}` },
 } as const satisfies Record<string, Requirement>;
 
 export type Feature = keyof typeof FEATURES;

@@ -14,6 +14,7 @@ export function recordVersionOf(operation: AccountOperation): 1 | 2 | 3 {
 
 /** Returns the feature that has to be allowed before the operation is appended, if there is one. */
 export function featureNeededBy(operation: AccountOperation): Feature | undefined {
+  if (operation.kind === 'rule-defined') return 'rules';
   const version = recordVersionOf(operation);
   if (version === 1) return undefined;
   return version === 2 ? 'extended-definitions' : 'downsampled-views';

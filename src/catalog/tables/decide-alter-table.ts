@@ -3,6 +3,7 @@
 import { assertNever } from '../../base/assert.ts';
 import { ServiceError, validation } from '../../base/errors.ts';
 import { COMMENT_CHARS_MAX, FORMER_NAMES_MAX } from '../../base/limits/catalog.ts';
+import { ALERT_HISTORY } from '../../base/rows/alert-history.ts';
 import { withListAdvice } from '../../base/time/time-names.ts';
 import type { AlterTable } from '../catalog.ts';
 import { type AccountState, findTable, tableOf } from '../catalog-state.ts';
@@ -11,6 +12,7 @@ import { changedAccount } from '../fold-account.ts';
 import { checkedPart } from '../kinds/marker-tables.ts';
 import { missingDatabase } from '../missing.ts';
 import type { TableChange } from '../operations.ts';
+import { neededByRulesError } from '../rules/decide-rule.ts';
 import { decideCreateView, decideDropView, kindOfTable } from '../views/decide-view.ts';
 import { dependencyError } from '../views/view-dependencies.ts';
 import { attributeNameError, dimensionNameError } from './column-names.ts';
@@ -28,7 +30,9 @@ export function decideAlterTable(
 ): Decision {
   if (requested.kind === 'create-view') return decideCreateView(state, name, requested, atMs);
   if (requested.kind === 'drop-view') {
-    return decideDropView(state, name, requested, keepsTables ? atMs : undefined);
+    const dropped = decideDropView(state, name, requested, keepsTables ? atMs : undefined);
+    if (dropped === undefined || dropped instanceof Error) return dropped;
+    return neededByRulesError(state, name, 'The view cannot be dropped') ?? dropped;
   }
   if (requested.kind === 'undelete') return decideUndeleteTable(state, name);
   const table = requireTable(state, name);
@@ -41,7 +45,11 @@ export function decideAlterTable(
     'column' in change
       ? `Column '${change.column}' cannot be renamed or dropped`
       : 'The table cannot be renamed';
-  return dependencyError(state, { before: table, after }, refused) ?? operation;
+  const error = dependencyError(state, { before: table, after }, refused);
+  // Whether a rule needs a column of any other table is found out by analysing its query.
+  const isNeeded =
+    change.kind === 'rename' || (change.kind !== 'comment' && name.table === ALERT_HISTORY);
+  return error ?? (isNeeded ? neededByRulesError(state, name, refused) : undefined) ?? operation;
 }
 
 /** Returns the change with canonical column names, or undefined if it is a no-op. */

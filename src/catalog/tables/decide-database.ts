@@ -2,6 +2,7 @@
  * Validates database requests against the state and builds their operations. These pure functions
  * are called again on the newer state if another process appends to the metadata log first.
  */
+
 import { ServiceError, validation } from '../../base/errors.ts';
 import { DATABASES_MAX } from '../../base/limits/catalog.ts';
 import { tableNameError } from '../../base/rows/names.ts';
@@ -10,6 +11,7 @@ import type { AccountState } from '../catalog-state.ts';
 import type { Decision } from '../decision.ts';
 import { missingDatabase } from '../missing.ts';
 import type { DatabaseGiven } from '../operations.ts';
+import { rulesOf } from '../rules/decide-rule.ts';
 import { crossingViewError } from '../views/view-dependencies.ts';
 import type { Retention } from './entries.ts';
 import { checkTags } from './tags.ts';
@@ -87,6 +89,11 @@ export function decideGiveDatabase(
   const database = source.databases.get(name);
   if (database === undefined) return missingDatabase(name);
   if (source.account === target.account) return undefined;
+  // A rule runs as a user of its account, and may read that account's other databases.
+  const hasRules = rulesOf(source).some(({ database: own, rule }) =>
+    [own, ...rule.reads.map((table) => table.database)].includes(name),
+  );
+  if (hasRules) return validation(`Drop the alerts and recording rules that use ${name} first.`);
   const { id } = database;
   const given = { id, from: source.account, to: target.account };
   const error = conflictOrQuotaError(target, name) ?? crossingViewError(source, name);

@@ -1,4 +1,5 @@
 /** Validates table requests and builds their operations; see decide-database.ts. */
+
 import type { TableId } from '../../base/brand.ts';
 import { ServiceError, validation } from '../../base/errors.ts';
 import {
@@ -13,6 +14,7 @@ import type { Decision } from '../decision.ts';
 import { decideKindChange } from '../kinds/kind-changes.ts';
 import { checkedPart } from '../kinds/marker-tables.ts';
 import { missingDatabase, missingTable } from '../missing.ts';
+import { neededByRulesError } from '../rules/decide-rule.ts';
 import { isPlainView, retentionChange } from '../views/materialized-views.ts';
 import { dependencyError, lostSourceError } from '../views/view-dependencies.ts';
 import { checkName } from './decide-database.ts';
@@ -105,7 +107,8 @@ export function decideDeleteTable(
   if (table instanceof ServiceError) return table;
   const { id } = table;
   const refused = `Table ${name.database}.${name.table} cannot be deleted`;
-  const error = dependencyError(state, { before: table }, refused);
+  const error =
+    dependencyError(state, { before: table }, refused) ?? neededByRulesError(state, name, refused);
   if (error !== undefined) return error;
   if (keptMs === undefined || isPlainView(table)) return { kind: 'table-deleted', id };
   return { kind: 'table-dropped', id, atMs: keptMs };

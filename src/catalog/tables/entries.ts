@@ -6,6 +6,7 @@ import type { DatabaseId, TableId } from '../../base/brand.ts';
 import type { PersistentMap } from '../../base/collections/persistent-map.ts';
 import type { ImportRecord } from '../../base/rows/import-records.ts';
 import type { MsRange } from '../../base/time/ms-ranges.ts';
+import type { RuleEntry } from '../rules/rule.ts';
 import type { Materialization, ViewDefinition } from '../views/view.ts';
 import type { TableSchema } from './table-schema.ts';
 
@@ -35,6 +36,11 @@ export interface DatabaseEntry {
   readonly retention?: Retention | undefined;
   /** Ids of the tables by name. */
   readonly tables: PersistentMap<string, TableId>;
+  /**
+   * Its alerts and recording rules by name. The map stays after the last one has been dropped,
+   * because their alerts still have to be resolved and delivered.
+   */
+  readonly rules?: PersistentMap<string, RuleEntry>;
 }
 
 export interface Retention {

@@ -107,11 +107,13 @@ async function restoreCluster(backup: OpenBackup, flags: RestoreFlags): Promise<
 }
 
 /** A copy that is only a drill would notify the same receivers as the original. */
-function scheduledText({ enabledQueries }: RestoreSummary): string {
-  if (enabledQueries === 0) return '';
-  const queries =
-    enabledQueries === 1 ? '1 scheduled query' : `${enabledQueries} scheduled queries`;
-  return `note: once started, the copy runs ${queries} and sends notifications like the original\n`;
+function scheduledText({ enabledQueries, runningRules }: RestoreSummary): string {
+  const jobs = [
+    enabledQueries === 1 ? '1 scheduled query' : `${enabledQueries} scheduled queries`,
+    runningRules === 1 ? '1 alert or recording rule' : `${runningRules} alerts and recording rules`,
+  ].filter((text) => !text.startsWith('0 '));
+  if (jobs.length === 0) return '';
+  return `note: once started, the copy runs ${jobs.join(' and ')} and sends notifications like the original\n`;
 }
 
 async function restoreWithProgress(

@@ -322,14 +322,15 @@ export const OPTIONS = [
     type: 'switch',
     default: false,
     description:
-      'start no scheduled query when it is due, and send no notifications, as in a restore drill',
+      'start no scheduled query or alert when it is due, and send no notifications, as in a restore drill',
   },
   {
     name: 'notify-webhook',
     type: 'text',
     default: '',
     secret: true,
-    description: 'URL to which notifications of scheduled queries are posted',
+    description:
+      'URL to which notifications of scheduled queries are posted; alerts know it as the destination webhook',
   },
   {
     name: 'notify-webhook-key',
@@ -337,6 +338,15 @@ export const OPTIONS = [
     default: '',
     secret: true,
     description: 'key that signs webhook requests: whsec_ followed by 24 to 64 bytes in base64',
+  },
+  {
+    name: 'alert-destinations',
+    type: 'text',
+    default: '',
+    secret: true,
+    description:
+      'where alerts are sent, as NAME=TARGET separated by spaces; a target is the URL of a webhook, ' +
+      'a URL after slack:, discord:, teams: or alertmanager:, or the ARN of an SNS topic',
   },
   {
     opens: 'Other engines',

@@ -11,7 +11,6 @@
  */
 
 import {
-  NOTIFICATION_ATTEMPT_MS_MAX,
   NOTIFICATION_PAUSE_MS_MAX,
   NOTIFICATION_RETRY_MS_MAX,
   NOTIFICATIONS_AT_ONCE_MAX,
@@ -22,8 +21,9 @@ import { backoffDelayMs } from '../../host/backoff.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Logger } from '../../host/logger.ts';
 import type { Timers } from '../../host/timers.ts';
-import type { Delivery, Notification, Receiver } from '../../substrate/notifications/api.ts';
+import type { Notification, Receiver } from '../../substrate/notifications/api.ts';
 import type { NotificationCounter } from '../metrics.ts';
+import { attemptDelivery } from './attempt-delivery.ts';
 
 export interface NotificationQueueOptions {
   readonly receiver: Receiver;
@@ -104,7 +104,7 @@ export class NotificationQueue {
   async #attempt(waiting: Waiting, end: AbortController): Promise<void> {
     const { receiver, clock, counter } = this.#options;
     const { notification, sinceMs } = waiting;
-    const delivery = await this.#send(notification, end);
+    const delivery = await attemptDelivery(notification, this.#options, end);
     const isOver = clock.elapsedMs() - sinceMs > NOTIFICATION_RETRY_MS_MAX;
     if (delivery.kind === 'failed' && !isOver && !this.#isStopping) {
       this.#unlogged.failures++;
@@ -115,25 +115,6 @@ export class NotificationQueue {
     if (delivery.kind === 'taken') counter.inc({ receiver: receiver.name, outcome: 'sent' });
     else this.#drop(delivery.kind === 'refused' ? 'refused' : 'dropped', delivery.reason);
     this.#held.delete(notification.queryArn);
-  }
-
-  /** Never throws, and times out even if the receiver ignores the abort signal. */
-  async #send(notification: Notification, end: AbortController): Promise<Delivery> {
-    const { receiver, timers } = this.#options;
-    const cancel = timers.after(NOTIFICATION_ATTEMPT_MS_MAX, () => end.abort());
-    const ended = new Promise<Delivery>((resolve) => {
-      const late: Delivery = { kind: 'failed', reason: 'no answer in time' };
-      end.signal.addEventListener('abort', () => resolve(late));
-    });
-    try {
-      return await Promise.race([ended, receiver.send(notification, end.signal)]);
-    } catch (error) {
-      // A connection error for a host with several addresses has an empty message.
-      const { message, code } = error as NodeJS.ErrnoException;
-      return { kind: 'failed', reason: message || String(code) };
-    } finally {
-      cancel();
-    }
   }
 
   #pause({ notification, sinceMs, attempts }: Waiting): void {

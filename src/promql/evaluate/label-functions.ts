@@ -1,4 +1,5 @@
 /** Evaluates `label_replace` and `label_join`. */
+import type { RE2JS } from 're2js';
 import { NAME_LABEL } from '../../base/rows/metric-names.ts';
 import { EvaluationError } from '../errors.ts';
 import { type Labels, labelValue, withLabel } from '../labels.ts';
@@ -47,6 +48,15 @@ function joining([separator = '', ...sources]: readonly string[]): Rule {
 
 function replacing([template = '', source = '', text = '']: readonly string[]): Rule {
   const pattern = compiled(text);
+  const piecesOf = replacementOf(pattern, template);
+  return (labels) => {
+    const match = pattern.matcher(labelValue(labels, source));
+    return match.matches() ? piecesOf(match) : undefined;
+  };
+}
+
+/** Returns a function that expands references such as `$1` and `${name}` for a match, as Go does. */
+export function replacementOf(pattern: RE2JS, template: string) {
   const named = new Map(Object.entries<number>(pattern.namedGroups()));
   /** Literal texts, and the numbers of groups. A reference to a missing group is empty. */
   const pieces = template.split(REFERENCE).map((piece, at) => {
@@ -56,11 +66,8 @@ function replacing([template = '', source = '', text = '']: readonly string[]): 
     const group = /^(0|[1-9]\d*)$/.test(name) ? Number(name) : named.get(name);
     return group !== undefined && group <= pattern.groupCount() ? group : '';
   });
-  return (labels) => {
-    const match = pattern.matcher(labelValue(labels, source));
-    if (!match.matches()) return undefined;
-    return pieces.map((piece) => (typeof piece === 'string' ? piece : (match.group(piece) ?? '')));
-  };
+  return (match: ReturnType<RE2JS['matcher']>): readonly string[] =>
+    pieces.map((piece) => (typeof piece === 'string' ? piece : (match.group(piece) ?? '')));
 }
 
 function compiled(pattern: string) {

@@ -27,6 +27,8 @@ export interface Selection {
   readonly backfilled?: readonly MsRange[] | undefined;
   /** Present if it reads a view or a lookup table. */
   readonly given?: readonly GivenSeries[];
+  /** Series that it reads in addition to those of its table. Only ALERTS has them. */
+  readonly added?: readonly GivenSeries[];
 }
 
 export interface Windows {

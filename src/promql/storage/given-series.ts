@@ -1,16 +1,13 @@
-/** The series of a view or a lookup table, which SQL has read before the query. */
+/** The series of a view, a lookup table or the history of alerts, which SQL has read before the query. */
 import type { SampledSeries } from '../evaluate/evaluation.ts';
-import { type Selection, stepCount, timeOf } from '../evaluate/steps.ts';
+import { type GivenSeries, type Selection, stepCount, timeOf } from '../evaluate/steps.ts';
 import { labelsTest } from '../matchers.ts';
 
-/** Returns undefined if the selection reads a table. A row without a time ends every window. */
-export function givenSeries({
-  given,
-  matchers,
-  windows,
-  toMs,
-}: Selection): readonly SampledSeries[] | undefined {
-  if (given === undefined) return undefined;
+/** Returns those that match the selection. A row without a time ends every window. */
+export function givenSeries(
+  { matchers, windows, toMs }: Selection,
+  given: readonly GivenSeries[] = [],
+): readonly SampledSeries[] {
   const matches = labelsTest(matchers);
   const ends = windows
     ? Array.from({ length: stepCount(windows.ends) }, (_, step) => timeOf(windows.ends, step))

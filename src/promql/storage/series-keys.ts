@@ -22,7 +22,8 @@ export async function visitKeys(
   visitor: KeysVisitor,
 ): Promise<void> {
   const visit = (labels: Labels) => visitor.visit(labels);
-  for (const { labels } of givenSeries(run.task.selections[selection]!) ?? []) visit(labels);
+  const own = run.task.selections[selection]!;
+  for (const { labels } of givenSeries(own, own.given ?? own.added)) visit(labels);
   for (const scan of ScannedSeries.allOf(run, selection)) {
     scan.wantsMeasure = (name) => visitor.wantsMeasure?.(name) ?? true;
     await scan.inMemory(visit);

@@ -73,8 +73,8 @@ interface Announced {
 }
 
 export async function readSeries(run: TaskRun, selection: number, user: SeriesUser): Promise<void> {
-  const given = givenSeries(run.task.selections[selection]!);
-  if (given !== undefined) return await user.finish(given);
+  const own = run.task.selections[selection]!;
+  if (own.given !== undefined) return await user.finish(givenSeries(own, own.given));
   await new SeriesReader(run, selection, user).read();
 }
 
@@ -108,6 +108,7 @@ class SeriesReader {
   }
 
   async read(): Promise<void> {
+    if (this.#selection.added) this.#keepAdded();
     for (const scan of this.#scans)
       await scan.inMemory((labels, piece) => this.#keep(this.#seriesOf(labels), piece));
     let sweptBytes = this.#bytes;
@@ -121,6 +122,19 @@ class SeriesReader {
     for (const { pieces } of all) this.#makeRoom(pieces);
     await this.#user.finish(all);
     this.#run.budget.release(this.#bytes);
+  }
+
+  /** Their further lanes stay zero, which marks them as raw samples. */
+  #keepAdded(): void {
+    const [read, widened] = [new Samples(), new Samples()];
+    for (const series of givenSeries(this.#selection, this.#selection.added)) {
+      series.read(read);
+      widened.clear(read.count, this.#lanes, this.#ranks);
+      widened.times.set(read.times.subarray(0, read.count));
+      widened.values.set(read.values.subarray(0, read.count));
+      widened.count = read.count;
+      this.#keep(this.#seriesOf(series.labels), new CopiedPiece(widened, 0));
+    }
   }
 
   async #keysOf({ untilMs }: Source): Promise<Announced> {

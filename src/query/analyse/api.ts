@@ -4,10 +4,12 @@
  */
 
 import { assertNever } from '../../base/assert.ts';
+import { ALERT_HISTORY, activeAlertsSql } from '../../base/rows/alert-history.ts';
 import type { LikePattern } from '../../base/text/like-matcher.ts';
 import type * as ast from '../parse/api.ts';
+import { parseStatement } from '../parse/api.ts';
 import { Analysis } from './analysis.ts';
-import { notYet, syntaxError } from './errors.ts';
+import { analysisError, notYet, syntaxError } from './errors.ts';
 import { lookUpTable, resolveTableName, unknownDatabase } from './relations/from.ts';
 import { analyseQuery } from './relations/query.ts';
 import { type Destination, type OutputColumn, resultColumns } from './relations/result-columns.ts';
@@ -30,6 +32,7 @@ import {
 } from './statements/definitions.ts';
 import { analyseCreateTableAs, analyseInsert, type Insertion } from './statements/insert.ts';
 import { analyseMerge, countedMerge } from './statements/merge.ts';
+import { type AnalysedRuleChange, analyseRuleChange } from './statements/rules.ts';
 import { storedTypeOf } from './statements/table-columns.ts';
 import { analyseUnload, type Unload } from './statements/unload.ts';
 import { walk } from './tree.ts';
@@ -61,6 +64,7 @@ export {
   noteOn,
 } from './statements/definitions.ts';
 export type { Insertion } from './statements/insert.ts';
+export { type AnalysedRuleChange, ruleNameOf } from './statements/rules.ts';
 export { isSpooled } from './statements/spooled-rows.ts';
 export type { TableColumn } from './statements/table-columns.ts';
 export { retentionOf, type TableProperties } from './statements/table-properties.ts';
@@ -115,6 +119,7 @@ export type CatalogStatement =
       readonly table: TableSchema;
       readonly where: { readonly column: string; readonly value: string } | undefined;
     }
+  | { readonly kind: 'show-alerts'; readonly database: string | undefined }
   | { readonly kind: 'show-queries' | 'show-members' | 'show-backups' };
 
 export type AnalysedStatement =
@@ -126,6 +131,7 @@ export type AnalysedStatement =
   | { readonly kind: 'named-change'; readonly change: NamedChange }
   | { readonly kind: 'definition'; readonly definition: Definition }
   | { readonly kind: 'insert'; readonly insertion: Insertion; readonly query: AnalysedQuery }
+  | AnalysedRuleChange
   | AlteredTable;
 
 /** `targets` resolves the table that the statement changes. */
@@ -203,6 +209,13 @@ export function analyse(
     case 'create-view':
     case 'drop-view':
       return viewStatement(statement, lookup);
+    case 'create-rule':
+    case 'drop-rule':
+    case 'pause-rule':
+      return analyseRuleChange(statement, (node) => query(node, lookup, 'client'), lookup);
+    case 'show-alerts':
+    case 'show-active-alerts':
+      return shownAlerts(statement, lookup);
     case 'explain':
       return explain(statement, lookup, targets);
     case 'unload':
@@ -316,6 +329,20 @@ function shownObjects(
 ): CatalogStatement {
   const condition = where && { column: where.column.name, value: where.value.value };
   return { kind, table: tableNamed(table, lookup), where: condition };
+}
+
+/** The rules are in the catalog, while the active alerts are the result of a query. */
+function shownAlerts(
+  { kind, database: written, at }: Extract<ast.RuleStatement, { readonly database: unknown }>,
+  lookup: SchemaLookup,
+): AnalysedStatement {
+  const database = written?.name ?? lookup.schema?.();
+  const hasHistory = database !== undefined && lookup.table(database, ALERT_HISTORY) !== undefined;
+  if (database !== undefined && lookup.database(database) === undefined)
+    throw unknownDatabase(database, database, written?.at ?? at);
+  if (kind === 'show-alerts') return { kind, database };
+  if (database === undefined) throw analysisError(at, 'Write SHOW ACTIVE ALERTS FROM database');
+  return analyse(parseStatement(activeAlertsSql(hasHistory ? database : undefined)), lookup);
 }
 
 function likeOf(like: ast.LikePattern | undefined): LikePattern | undefined {

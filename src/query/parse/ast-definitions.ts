@@ -15,7 +15,14 @@ import type {
 } from './ast.ts';
 
 /** Everything that a client can send. */
-export type AnyStatement = Statement | Definition | Insert | CreateView | DropView | SetDataType;
+export type AnyStatement =
+  | Statement
+  | Definition
+  | Insert
+  | CreateView
+  | DropView
+  | SetDataType
+  | RuleStatement;
 
 export type Definition =
   | DatabaseStatement
@@ -131,4 +138,35 @@ export interface SetDataType extends Node<'set-data-type'> {
   readonly type: TypeSyntax;
   /** Computes the new value. The default is a CAST of the old one. */
   readonly using: Expression | undefined;
+}
+
+export type RuleStatement = CreateRule | DropRule | PauseRule | ShowRules;
+
+/** CREATE ALERT, or CREATE RECORDING RULE. */
+export interface CreateRule extends Node<'create-rule'> {
+  readonly rule: QualifiedName;
+  readonly isRecording: boolean;
+  /** `keep` for IF NOT EXISTS, and `replace` for OR REPLACE. */
+  readonly ifExists: 'fail' | 'keep' | 'replace';
+  readonly every: Expression;
+  readonly pendingFor: Expression | undefined;
+  readonly keepFiringFor: Expression | undefined;
+  readonly properties: readonly Property[];
+  readonly query: Query;
+  /** The query as it was written. */
+  readonly sql: string;
+}
+
+interface DropRule extends Node<'drop-rule'> {
+  readonly rule: QualifiedName;
+  readonly ifExists: boolean;
+}
+
+interface PauseRule extends Node<'pause-rule'> {
+  readonly rule: QualifiedName;
+  readonly isPaused: boolean;
+}
+
+interface ShowRules extends Node<'show-alerts' | 'show-active-alerts'> {
+  readonly database: Identifier | undefined;
 }

@@ -1,4 +1,5 @@
 /** Parses statements. Input that starts like no known statement is rejected at its first token. */
+
 import { quotedText } from '../../base/text/sql-quotes.ts';
 import type {
   Change,
@@ -16,6 +17,7 @@ import { parseString } from './literals.ts';
 import { parseMerge } from './merge.ts';
 import { parseAlias, parseIdentifier, parseQualifiedName } from './names.ts';
 import { isQueryWord } from './parentheses.ts';
+import { parseRuleStatement } from './rule-statements.ts';
 import { parseAlterTable, parseCommentOn, parseUndeleteTable } from './table-statements.ts';
 import { rejectUnsupported } from './unsupported.ts';
 import { parseViewStatement } from './view-statements.ts';
@@ -25,6 +27,7 @@ export function parseWholeStatement(cursor: Cursor): AnyStatement {
   rejectUnsupported(cursor);
   const statement =
     parseViewStatement(cursor) ??
+    parseRuleStatement(cursor) ??
     parseDefinition(cursor) ??
     parseExplain(cursor) ??
     parseStatement(cursor);
@@ -130,7 +133,7 @@ function parseShow(cursor: Cursor): Statement {
     default:
       throw cursor.error(
         'DATABASES, TABLES, COLUMNS, CREATE TABLE, MEASURES, FUNCTIONS, TILES, OBJECTS, MUTATIONS, ' +
-          'QUERIES, MEMBERS or BACKUPS',
+          'ALERTS, ACTIVE ALERTS, QUERIES, MEMBERS or BACKUPS',
       );
   }
 }

@@ -18,6 +18,10 @@
  *     CREATE TABLE a.b AS …    the same, and CreateTable of a.b
  *     CREATE VIEW a.v AS …     Select of its tables, CreateTable of a.v; to replace it UpdateTable
  *     DROP VIEW a.v            DeleteTable
+ *     CREATE ALERT a.r AS …    CreateScheduledQuery, WriteRecords of a.alert_history, and Select of
+ *                              its tables; to replace it UpdateScheduledQuery
+ *     CREATE RECORDING RULE    the same, and WriteRecords of its table
+ *     ALTER ALERT, DROP ALERT  UpdateScheduledQuery, DeleteScheduledQuery
  *     SHOW, DESCRIBE           the API action that returns the same information
  */
 
@@ -28,6 +32,7 @@ import { type AlteredTable, type AnalysedStatement, analyse } from '../analyse/a
 import type { ClientSession } from '../analyse/schema-lookup.ts';
 import type { AnyStatement } from '../parse/api.ts';
 import { CatalogLookup, type Reader } from './catalog-lookup.ts';
+import { authorizeRule, withTablesOfRule } from './rule-access.ts';
 import { targetLookup } from './target-lookup.ts';
 
 interface AnalysisContext {
@@ -50,8 +55,8 @@ export function analysed(
   const lookup = new CatalogLookup(state, caller, {
     actions: [...more, ...actionsOf(inner)],
     schema,
-    // A view has the same meaning for all of its readers.
-    session: inner.kind === 'create-view' ? undefined : session,
+    // A view has the same meaning for all of its readers, and a rule runs without a client.
+    session: inner.kind === 'create-view' || inner.kind === 'create-rule' ? undefined : session,
     viewsAs: viewModeOf(inner),
   });
   if (inner.kind === 'show-databases') lookup.use('timestream:ListDatabases', '*');
@@ -63,7 +68,12 @@ export function analysed(
   const isTable = inner.kind === 'show-columns' && schema && !lookup.database(inner.database.name);
   if (inner.kind === 'show-columns' && !isTable) authorizeAllTables(lookup, inner.database.name);
   const targets = targetLookup(inner, lookup, more);
-  const statement = withMeasureResolved(analyse(tree, lookup, targets), lookup);
+  if ('rule' in inner) authorizeRule(inner, lookup);
+  const analysis = analyse(tree, lookup, targets);
+  const statement =
+    analysis.kind === 'rule-change'
+      ? withTablesOfRule(analysis, lookup)
+      : withMeasureResolved(analysis, lookup);
   if (statement.kind === 'alter-table') authorizeView(statement, lookup);
   if (tree.kind === 'explain') authorizeSources(lookup);
   if (lookup.uses.length === 0) {

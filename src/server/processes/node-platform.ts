@@ -5,6 +5,7 @@
 
 import { Readiness } from '../../api/admin/api.ts';
 import { openTarget } from '../../backup/api.ts';
+import { assertDefined } from '../../base/assert.ts';
 import { ManualClock, systemClock } from '../../host/clock.ts';
 import type { Config } from '../../host/config/config.ts';
 import { DiskSpace } from '../../host/files/disk-space.ts';
@@ -62,6 +63,10 @@ export function nodePlatform(config: Config, certificates: Certificates, logger:
       openS3Buckets({ ...machine, access: { ...store, region: config.region } }),
     openBackupTarget: (location) => openTarget(location, machine),
     openReceivers: () => openReceivers(config),
+    openDestination: async ({ format, address: url, key }) =>
+      format === 'sns'
+        ? await openSns(assertDefined(config.notifications.sns, 'settings for SNS'))
+        : new WebhookReceiver({ url, key, clock: systemClock }),
     exit: () => endProcess(1),
   };
 }

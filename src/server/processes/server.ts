@@ -176,7 +176,15 @@ async function listenOnHttp(
       tables.files.open({ catalog, snapshots, member });
       tables.catalog.open({ catalog, snapshots, member });
       const { ingest } = writing;
-      protocols.open({ catalog, ingest, queries, clock, region, auditLog });
+      protocols.open({
+        catalog,
+        ingest,
+        queries,
+        clock,
+        region,
+        auditLog,
+        rules: services.jobs.rules,
+      });
       const [{ dispatcher }, { turns }] = [api, timestream];
       threads.open({
         dispatcher,

@@ -3,6 +3,7 @@
 import { AuditLog } from '../../access/api.ts';
 import type { CreatorOf } from '../../base/caller.ts';
 import { BATCH_LOAD_MEMORY_SHARE } from '../../base/limits/batch-load.ts';
+import { destinationsFor } from '../../host/config/notification-config.ts';
 import type { QueryEngine } from '../../query/execute/api.ts';
 import type { ChangeDeps } from '../../statements/api.ts';
 import { shardOf } from '../../tiles/api.ts';
@@ -49,5 +50,7 @@ export function newChanges(
     catalogBarrier: async () => await rows.catalogBarrier?.pass(),
   });
   const excessBytes = (): number => memory.excessBytes(BATCH_LOAD_MEMORY_SHARE);
-  return { ...common, transactions, bulkLoads, excessBytes, region: config.region };
+  const destinationsOf = (accountId: string) =>
+    destinationsFor(config.notifications.destinations, accountId).map(({ name }) => name);
+  return { ...common, transactions, bulkLoads, excessBytes, destinationsOf, region: config.region };
 }

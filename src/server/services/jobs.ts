@@ -1,6 +1,6 @@
 /**
- * Builds the jobs that users define: scheduled queries with their notifications, the refreshes of
- * views, and batch loads. They query and write through the same paths as clients.
+ * Builds the jobs that users define: scheduled queries with their notifications, alerts, the
+ * refreshes of views, and batch loads. They query and write through the same paths as clients.
  */
 
 import type { CreatorOf } from '../../base/caller.ts';
@@ -11,6 +11,7 @@ import {
   notificationCounter,
   QueryNotifications,
   QueryScheduler,
+  RuleScheduler,
 } from '../../jobs/api.ts';
 import type { ChangeDeps, QueryService } from '../../statements/api.ts';
 import { viewObjects } from '../../views/api.ts';
@@ -23,6 +24,7 @@ import type { Writing } from './writing.ts';
 export interface Jobs {
   readonly schedules: QueryScheduler;
   readonly notifications: QueryNotifications;
+  readonly rules: RuleScheduler;
   readonly loadStreams: LoadStreams;
   /** Does all background work that is due now, including the maintenance of tiles. */
   settle(): Promise<void>;
@@ -60,18 +62,31 @@ export async function openJobs(
     notifications,
     reports,
   });
+  const destinations = config.notifications.destinations.map(async (destination) => {
+    return { ...destination, receiver: await platform.openDestination(destination) };
+  });
+  const rules = new RuleScheduler({
+    ...deps,
+    isOurs: () => !config.pausesSchedules && rows.runsSchedules(),
+    queryWorkers: config.queryWorkers,
+    wallClock: platform.clock,
+    destinations: await Promise.all(destinations),
+  });
   const loads = new BatchLoadScheduler({ ...deps, buckets, isOurs: () => isFirst(memory) });
   supervisor.add('work', 'scheduled queries', schedules);
+  supervisor.add('work', 'rules', rules);
   supervisor.add('work', 'batch loads', loads);
   const loadStreams = new LoadStreams({ ...changes, ingest, timers: platform.timers });
   supervisor.add('work', 'load streams', loadStreams);
   return {
     schedules,
+    rules,
     loadStreams,
     notifications,
     async settle() {
       await loads.settle();
       await schedules.settle();
+      await rules.settle();
       await erasures.settle();
       await schedules.settleViews(() => offloader.settle(() => scheduler.settle()));
       await losses.flush();

@@ -1,6 +1,6 @@
 /**
  * Executes statements that alter a table in the catalog. A change is rejected if it would break one
- * of the account's scheduled queries or batch loads, whose failure could go unnoticed for a long
+ * of the account's scheduled queries, rules or batch loads, whose failure could go unnoticed for a long
  * time.
  */
 import { tableResource } from '../../base/caller.ts';
@@ -13,7 +13,7 @@ import {
   type Feature,
   type TableEntry,
 } from '../../catalog/api.ts';
-import { scheduledQueriesError } from '../../mutations/api.ts';
+import { dependentQueriesError } from '../../mutations/api.ts';
 import type { AlteredTable } from '../../query/analyse/api.ts';
 import { CHANGE_ACTIONS } from '../../query/execute/api.ts';
 import { type CatalogLookup, isExtensionOf } from '../../query/resolve/api.ts';
@@ -82,6 +82,6 @@ function rejectIfJobsBreak({ database, table, change }: AlterTable): ChangeVeto 
     if (change.kind === 'rename' && isLoading) {
       return validation('A batch load into the table has not ended. Rename the table afterwards.');
     }
-    return scheduledQueriesError({ before, after, table }, 'name');
+    return dependentQueriesError({ before, after, table: { database, table } }, 'name');
   };
 }

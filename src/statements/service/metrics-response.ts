@@ -1,7 +1,20 @@
 /** Has the query service answer a request about a table's metrics, as it runs a statement. */
+
 import { PROMQL_QUEUE_MS_DEFAULT } from '../../base/limits/promql.ts';
+import type { Clock } from '../../host/clock.ts';
 import type { MetricsRequest } from '../../promql/api.ts';
+import { withAlertSeries } from './alert-series.ts';
 import type { QueryRequest, QueryService } from './query-service.ts';
+import { type SeriesReader, withViewSeries } from './view-series.ts';
+
+/** Like metricsResponse(), but the request may also read views, lookup tables and ALERTS. */
+export async function readMetrics(
+  request: MetricsRequest,
+  reader: SeriesReader & Pick<QueryRequest, 'queueMsMax'> & { readonly clock: Clock },
+): Promise<Uint8Array> {
+  const complete = await withAlertSeries(await withViewSeries(request, reader), reader);
+  return await metricsResponse(reader.queries, complete, reader);
+}
 
 /** Resolves with the body of the response. The query ends when the signal aborts. */
 export async function metricsResponse(

@@ -1,19 +1,29 @@
-/** Reads all pages of a query that a protocol's endpoint runs for its client. */
+/** Reads all pages of a query that the server runs itself, for a protocol's client or for a job. */
 
 import type { Caller } from '../../base/caller.ts';
-import type { ResultRow } from '../../query/execute/api.ts';
+import type { QueryResult, ResultRow } from '../../query/execute/api.ts';
 import { valuesOf } from '../../query/execute/api.ts';
 import type { QueryRequest, QueryService } from './query-service.ts';
 
-interface Statement extends Pick<QueryRequest, 'sql' | 'queueMsMax'> {
+interface Statement extends Pick<QueryRequest, 'sql' | 'queueMsMax' | 'schema'> {
   readonly caller: Caller;
   readonly signal: AbortSignal;
 }
 
 export async function* resultRows(
   queries: QueryService,
-  { signal, ...statement }: Statement,
+  statement: Statement,
 ): AsyncGenerator<readonly ResultRow[]> {
+  for await (const { rows } of resultPages(queries, statement)) yield rows;
+}
+
+export async function* resultPages(
+  queries: QueryService,
+  { signal, ...statement }: Statement,
+): AsyncGenerator<{
+  readonly columns: QueryResult['columns'];
+  readonly rows: readonly ResultRow[];
+}> {
   const options = {
     encoding: 'values',
     insights: false,
@@ -35,7 +45,7 @@ export async function* resultRows(
       const rows = valuesOf(result.rows);
       result.release?.();
       open = result;
-      yield rows;
+      yield { columns: result.columns, rows };
     } while (open.nextToken !== undefined);
   } finally {
     try {

@@ -42,6 +42,7 @@ import {
   withBase,
 } from '../../tiles/api.ts';
 import { BACKUPS, MEMBERS, RUNNING_QUERIES } from './present-rows.ts';
+import { showAlerts } from './show-alerts.ts';
 import { showCreateDatabase, showCreateTable } from './show-create.ts';
 import { showObjects } from './show-objects.ts';
 
@@ -59,6 +60,7 @@ export function shownRows(
     case 'named-change':
     case 'alter-table':
     case 'definition':
+    case 'rule-change':
     case 'insert':
     case 'query':
       throw new Error(`the catalog does not have the result of ${statement.kind}`);
@@ -100,6 +102,8 @@ function catalogRows(
       );
     case 'show-create-database':
       return showCreateDatabase(lookup.state.databases.get(statement.database)!);
+    case 'show-alerts':
+      return showAlerts(lookup, statement.database);
     case 'show-queries':
       return RUNNING_QUERIES;
     case 'show-members':

@@ -1,5 +1,5 @@
 /**
- * A destination for scheduled query notifications: an SNS topic (sns-receiver.ts) or a webhook
+ * A destination for notifications of scheduled queries and alerts: an SNS topic (sns-receiver.ts) or a webhook
  * (webhook-receiver.ts).
  *
  * Each send() is a single attempt. The caller is responsible for retries.

@@ -197,9 +197,16 @@ function listenAt(
   return {
     url: `http://${name}`,
     auditLog,
-    serve({ operations, lender, stores: { catalog }, writing: { ingest }, queries }) {
+    serve({
+      operations,
+      lender,
+      stores: { catalog },
+      writing: { ingest },
+      queries,
+      jobs: { rules },
+    }) {
       const { clock, config } = parts;
-      protocols.open({ catalog, ingest, queries, clock, region: config.region, auditLog });
+      protocols.open({ catalog, ingest, queries, rules, clock, region: config.region, auditLog });
       api.operations = operations;
       api.thread = simRequestThread(parts, {
         ...deps,

@@ -79,6 +79,7 @@ export function simPlatform(context: MemberContext, place: SimPlace): Platform {
       return { objects: new StoreClient(target), stagingDir: undefined, close() {} };
     },
     openReceivers: async () => [receiverOf(context)],
+    openDestination: async () => receiverOf(context),
     exit: context.exit,
   };
 }

@@ -11,3 +11,5 @@ export const NO_QUERIES: QueryService = {
   prepare: unexpected,
   stop: () => {},
 };
+
+export const NO_RULES = { statusOf: unexpected };

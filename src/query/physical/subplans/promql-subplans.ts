@@ -35,10 +35,11 @@ import type { Choosing } from './subplan.ts';
  * Returns the aggregations that can be divided, by the index of their selector. A promql() call
  * inside SQL has none, because only the direct inputs of a plan's root can have subplans.
  */
-function aggregationsOf({ output, rows }: PlannedMetrics) {
+function aggregationsOf({ output, rows, selections }: PlannedMetrics) {
   const parts = output.kind === 'query' && !rows ? divisibleIn(output.root) : [];
   const simple = parts.filter(
-    ({ node, matchings }) => node.kind === 'aggregation' && !matchings[0],
+    ({ node, matchings, selectors }) =>
+      node.kind === 'aggregation' && !matchings[0] && !selections[selectors[0]!]!.added,
   );
   return new Map(simple.map(({ selectors, node }) => [selectors[0]!, node]));
 }

@@ -67,7 +67,7 @@ function fragmentsOf(
   const [inMemory, all] = [samplesIn(splits.filter(isInMemory)), samplesIn(splits)];
   const threads = Math.min(readers!.threads, Math.floor(inMemory / thresholds.sharedSamplesMin));
   // Every thread would return the series that the statement itself provides.
-  const isGiven = selectors.some((id) => task.selections[id]!.given !== undefined);
+  const isGiven = selectors.some((id) => task.selections[id]!.given ?? task.selections[id]!.added);
   if (threads < 2 || 2 * inMemory < all || isGiven || inputs.some(({ gathered }) => gathered))
     return [];
   const plans = selectors.flatMap((id) => planned.scans[id]!);

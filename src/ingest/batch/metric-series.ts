@@ -3,7 +3,7 @@
 import { DIMENSIONS_PER_RECORD_MAX, LABELS_PER_TABLE_MAX } from '../../base/limits/write.ts';
 import { measureNameOf, NAME_LABEL, OTHER_LABELS } from '../../base/rows/metric-names.ts';
 import { dimensionNameError, measureNameError } from '../../catalog/api.ts';
-import { Series, type SeriesForm } from '../../ingest/api.ts';
+import { Series, type SeriesForm } from './series.ts';
 
 /** How samples are written. Their senders are told of every conflict. */
 export const SAMPLE_RULES = {

@@ -4,13 +4,19 @@
  * the time, and rows without such a column hold for all time.
  */
 
-import { tableResource } from '../../base/caller.ts';
+import { type Caller, tableResource } from '../../base/caller.ts';
 import { validation } from '../../base/errors.ts';
 import { PROMQL_QUEUE_MS_DEFAULT, PROMQL_VIEW_VALUES_MAX } from '../../base/limits/promql.ts';
 import { NAME_LABEL } from '../../base/rows/metric-names.ts';
 import { quotedName, quotedText } from '../../base/text/sql-quotes.ts';
 import { EARLIEST_MS } from '../../base/time/ms-ranges.ts';
-import { canHoldSamples, isDownsampled, shownColumns, type TableEntry } from '../../catalog/api.ts';
+import {
+  type AccountCatalog,
+  canHoldSamples,
+  isDownsampled,
+  shownColumns,
+  type TableEntry,
+} from '../../catalog/api.ts';
 import {
   acceptedValues,
   type GivenSeries,
@@ -21,10 +27,16 @@ import {
   valueTest,
 } from '../../promql/api.ts';
 import { inRange, qualifiedName } from '../../query/execute/api.ts';
-import { resultRows } from '../../statements/api.ts';
-import type { RequestDeps } from '../common/protocol-endpoint.ts';
+import type { QueryService } from './query-service.ts';
+import { resultRows } from './result-rows.ts';
 
-type Reader = Pick<RequestDeps, 'caller' | 'catalog' | 'queries' | 'signal'>;
+export interface SeriesReader {
+  readonly caller: Caller;
+  readonly catalog: AccountCatalog;
+  readonly queries: QueryService;
+  /** The queries end when this signal aborts. */
+  readonly signal: () => AbortSignal;
+}
 
 interface Shape {
   readonly time: string | undefined;
@@ -40,7 +52,7 @@ const INFO = ['info', '1'] as const;
 /** Throws ServiceError. */
 export async function withViewSeries(
   request: MetricsRequest,
-  reader: Reader,
+  reader: SeriesReader,
 ): Promise<MetricsRequest> {
   const selections: Selection[] = [];
   const budget = { values: PROMQL_VIEW_VALUES_MAX };
@@ -64,7 +76,7 @@ export async function withViewSeries(
 async function seriesOf(
   entry: TableEntry,
   selection: Selection,
-  { queries, caller, signal }: Reader,
+  { queries, caller, signal }: SeriesReader,
   budget: { values: number },
 ): Promise<readonly GivenSeries[]> {
   const shape = shapeOf(entry, selection);
