@@ -8,8 +8,11 @@ export interface FactColumn<Row> {
   /** The column heading. Empty for a column of buttons. */
   readonly head: string;
   readonly cell: (row: Row) => ComponentChildren;
-  /** `name` marks the column that identifies the row. It comes first in narrow windows. */
-  readonly kind?: 'name' | 'number' | 'actions';
+  /**
+   * `name` marks the column that identifies the row, which comes first in narrow windows. `text`
+   * marks sentences of any length, which wrap within the width that the other columns leave.
+   */
+  readonly kind?: 'name' | 'number' | 'text' | 'actions';
 }
 
 export interface FactTableProps<Row> {

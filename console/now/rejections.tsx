@@ -12,7 +12,7 @@ const COLUMNS: readonly FactColumn<RejectionRow>[] = [
   },
   { head: 'Records', kind: 'number', cell: ({ Records }) => countText(Records) },
   { head: 'Latest', cell: ({ Time = 0 }) => minuteText(Time * 1000) },
-  { head: 'Reason', kind: 'name', cell: ({ Reason }) => Reason },
+  { head: 'Reason', kind: 'text', cell: ({ Reason }) => Reason },
 ];
 
 export function Rejections() {
