@@ -19,6 +19,19 @@ export interface Panel {
   readonly look: ChartOptions;
   /** The values of $__database and $__table. */
   readonly table?: { readonly database: string; readonly table?: string };
+  /** How far the panel reaches into the future even if the dashboard does not, as for a forecast. */
+  readonly aheadMs?: number;
+}
+
+/**
+ * Returns the range that a panel shows on a dashboard with this range. A fixed range, such as that
+ * of a zoom, applies to all panels as it is.
+ */
+export function rangeOfPanel({ aheadMs = 0 }: Panel, range: TimeRange): TimeRange {
+  if (range.kind !== 'last' || aheadMs <= (range.aheadMs ?? 0)) return range;
+  const longer = { ...range, aheadMs };
+  // Any user of the account may have written the panel.
+  return isTimeRange(longer) ? longer : range;
 }
 
 /** How a dashboard is shown. Those of earlier releases have none of this. */

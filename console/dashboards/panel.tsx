@@ -6,7 +6,7 @@ import { useEffect, useMemo, useRef } from 'preact/hooks';
 import { expandMacros } from '../query/macros.ts';
 import { Run } from '../query/run.ts';
 import { onlyReads, openTab, runAll, tab, timeRange } from '../query/tabs.ts';
-import { boundsOf, intervalMsOf } from '../query/time-range.ts';
+import { boundsOf, intervalMsOf, rangeLabel } from '../query/time-range.ts';
 import { barsOf } from '../results/bar-data.ts';
 import { Bars } from '../results/bars.tsx';
 import { Chart, type ChartProps } from '../results/chart.tsx';
@@ -16,7 +16,7 @@ import { Grid } from '../results/grid.tsx';
 import type { ResultRows } from '../results/rows.ts';
 import { type Unit, unitOf, valueText } from '../results/units.ts';
 import { NoResponse } from '../server/request.ts';
-import { moved, type Panel } from './board.ts';
+import { moved, type Panel, rangeOfPanel } from './board.ts';
 
 export interface PanelViewProps {
   readonly panel: Panel;
@@ -37,7 +37,9 @@ export function PanelView({ panel, version, onZoom, onBack, onChange }: PanelVie
   // Another user may have written the statement, and viewing a dashboard must never run an UNLOAD.
   const isSafe = onlyReads(text);
   const run = useLatestRun(panel, isSafe ? version : undefined);
+  const range = rangeOfPanel(panel, timeRange.value);
   const open = () => {
+    timeRange.value = range;
     openTab(text);
     tab.value.chartOptions.value = look;
     location.hash = 'query';
@@ -47,6 +49,7 @@ export function PanelView({ panel, version, onZoom, onBack, onChange }: PanelVie
     <section class="panel" aria-label={title}>
       <header>
         <h2 title={title}>{title}</h2>
+        {range !== timeRange.value && <span class="hint">{rangeLabel(range)}</span>}
         <button type="button" class="quiet" title="Open in the editor" onClick={open}>
           Edit
         </button>
@@ -94,12 +97,13 @@ export function PanelView({ panel, version, onZoom, onBack, onChange }: PanelVie
  * Returns the last finished run, so that the panel is not empty during a refresh. The statement
  * does not run if `version` is undefined.
  */
-function useLatestRun({ text, table }: Panel, version: number | undefined): Run | undefined {
+function useLatestRun(panel: Panel, version: number | undefined): Run | undefined {
+  const { text, table, aheadMs } = panel;
   const latest = useSignal<Run | undefined>(undefined);
   const running = useRef<Run>(null);
   const range = timeRange.value;
   const start = async () => {
-    const bounds = boundsOf(range, Date.now());
+    const bounds = boundsOf(rangeOfPanel(panel, range), Date.now());
     const values = { ...bounds, intervalMs: intervalMsOf(bounds), ...table };
     const run = new Run(text, expandMacros(text, values));
     running.current = run;
@@ -112,7 +116,7 @@ function useLatestRun({ text, table }: Panel, version: number | undefined): Run 
     if (version === undefined) return;
     void start();
     return () => running.current?.stop();
-  }, [text, range]);
+  }, [text, range, aheadMs]);
   useEffect(() => {
     // Skip the refresh if the previous run is still in progress.
     if (version && running.current?.state.value !== 'running') void start();

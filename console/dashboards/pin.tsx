@@ -5,7 +5,8 @@ import { useEffect } from 'preact/hooks';
 import { ErrorMessage } from '../error-message.tsx';
 import { closePopup } from '../popup.ts';
 import type { Run } from '../query/run.ts';
-import { chosenTable, tab, titleOf } from '../query/tabs.ts';
+import { chosenTable, tab, timeRange, titleOf } from '../query/tabs.ts';
+import { aheadMsOf, pastOf } from '../query/time-range.ts';
 import { readSavedViews, viewsOf } from '../saved/saved-views.ts';
 import { changeBoard, type Panel, shownSettings } from './board.ts';
 
@@ -21,18 +22,24 @@ export function Pin({ run }: { run: Run }) {
     const [title = '', board = ''] = ['title', 'board'].map((name) =>
       String(fields.get(name)).trim(),
     );
+    const aheadMs = run.text.includes('$__') ? aheadMsOf(timeRange.value, Date.now()) : 0;
     const panel: Panel = {
       title,
       text: run.text,
       look: tab.value.chartOptions.value,
       ...(/\$__(database|table)/.test(run.text) &&
         chosenTable.value && { table: chosenTable.value }),
+      ...(aheadMs > 0 && { aheadMs }),
     };
     const show = () => {
       closePopup();
       location.hash = `dashboards=${encodeURIComponent(board)}`;
     };
-    const settings = shownSettings();
+    // The future belongs to the panel, so that it does not squeeze the charts of other panels.
+    const settings = {
+      ...shownSettings(),
+      ...(aheadMs > 0 && { range: pastOf(timeRange.value, Date.now()) }),
+    };
     changeBoard(board, (old) => ({ ...settings, ...old, panels: [...old.panels, panel] })).then(
       show,
       fail,

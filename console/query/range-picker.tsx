@@ -6,7 +6,15 @@ import { closePopup, popup, togglePopup } from '../popup.ts';
 import { keep } from '../storage.ts';
 import { minuteText, parseDateTime, zone, zoneName } from '../times.ts';
 import { runAll, runTexts, tab, timeRange } from './tabs.ts';
-import { boundsOf, PRESETS, rangeLabel, type TimeRange } from './time-range.ts';
+import {
+  AHEAD_PRESETS,
+  aheadLabel,
+  boundsOf,
+  LAST_HOUR,
+  PRESETS,
+  rangeLabel,
+  type TimeRange,
+} from './time-range.ts';
 
 /** Sets the time range, and reruns the displayed statements if they use macros. */
 export function chooseRange(range: TimeRange): void {
@@ -49,6 +57,9 @@ export function RangePicker({ choose, keepZone = (chosen) => keep('zone', chosen
 function Choices({ choose, keepZone }: Required<Props>) {
   const errorText = useSignal('');
   const { fromMs, toMs } = boundsOf(timeRange.value, Date.now());
+  // The past and the future of a relative range are chosen separately, and each keeps the other.
+  const relative: TimeRange = timeRange.value.kind === 'last' ? timeRange.value : LAST_HOUR;
+  const { aheadMs = 0 } = relative;
   const submit = (event: SubmitEvent) => {
     event.preventDefault();
     const fields = new FormData(event.currentTarget as HTMLFormElement);
@@ -63,7 +74,7 @@ function Choices({ choose, keepZone }: Required<Props>) {
       <ul>
         {PRESETS.map(({ ms, label }) => (
           <li key={ms}>
-            <button type="button" class="quiet" onClick={() => choose({ kind: 'last', ms })}>
+            <button type="button" class="quiet" onClick={() => choose({ ...relative, ms })}>
               {label}
             </button>
           </li>
@@ -80,6 +91,20 @@ function Choices({ choose, keepZone }: Required<Props>) {
         </label>
         <ErrorMessage text={errorText.value} />
         <button type="submit">Apply</button>
+        <label>
+          Future
+          <select
+            onChange={({ currentTarget }) =>
+              choose({ ...relative, aheadMs: Number(currentTarget.value) })
+            }
+          >
+            {[...new Set([...AHEAD_PRESETS, aheadMs])].map((ms) => (
+              <option key={ms} value={ms} selected={ms === aheadMs}>
+                {ms === 0 ? 'none' : aheadLabel(ms)}
+              </option>
+            ))}
+          </select>
+        </label>
         <label>
           Time zone
           <select
