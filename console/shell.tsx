@@ -18,13 +18,15 @@ const Manage = later(async () => (await import('./manage/manage.tsx')).Manage);
 const Now = later(async () => (await import('./now/now.tsx')).Now);
 const Tiles = later(async () => (await import('./tiles/tiles.tsx')).Tiles);
 
-const PAGES = [
+const MENU = [
   { name: 'query', label: 'Query', page: Workspace },
   { name: 'dashboards', label: 'Dashboards', page: Dashboards },
   { name: 'now', label: 'Now', page: Now },
-  { name: 'tiles', label: 'Tiles', page: Tiles },
   { name: 'tables', label: 'Tables', page: Manage },
 ] as const;
+
+/** The tile map is opened from a table's page, so the menu counts it as a part of Tables. */
+const PAGES = [...MENU, { name: 'tiles', page: Tiles }] as const;
 
 /** How often an unreachable server is probed. */
 const POLL_MS = 2000;
@@ -117,12 +119,13 @@ function Trouble() {
 }
 
 function Bar() {
+  const current = page.value === 'tiles' ? 'tables' : page.value;
   return (
     <header class="top">
       <strong class="brand">Tessera</strong>
       <nav aria-label="Pages">
-        {PAGES.map(({ name, label }) => (
-          <a key={name} href={`#${name}`} aria-current={name === page.value ? 'page' : undefined}>
+        {MENU.map(({ name, label }) => (
+          <a key={name} href={`#${name}`} aria-current={name === current ? 'page' : undefined}>
             {label}
           </a>
         ))}

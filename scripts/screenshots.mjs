@@ -61,8 +61,9 @@ async function takeAll(browser, colorScheme) {
   await page.getByRole('button', { name: 'Explain' }).click();
   await page.locator('.plan').waitFor();
   await take('plan');
-  for (const name of ['Now', 'Tiles', 'Tables']) {
-    await page.getByRole('link', { name }).click();
+  for (const name of ['Now', 'Tables', 'Tiles']) {
+    if (name === 'Tiles') await page.getByRole('link', { name: 'DevOps', exact: true }).click();
+    await page.getByRole('link', { name, exact: true }).click();
     // The small charts of the page need some readings.
     await page.waitForTimeout(name === 'Now' ? 12_000 : 1000);
     await take(name.toLowerCase());

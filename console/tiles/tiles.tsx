@@ -2,6 +2,7 @@
 import { type Signal, useSignal } from '@preact/signals';
 import { useMemo } from 'preact/hooks';
 import { quotedName } from '../../src/query/edit/api.ts';
+import { detailsAddress } from '../details/address.ts';
 import { chosenTable, tab } from '../query/tabs.ts';
 import { isQuery } from '../server/query.ts';
 import { columnsOf, databases, tablesOf, viewKindOf } from '../server/schema.ts';
@@ -82,7 +83,14 @@ export function Tiles() {
   }
   return (
     <main class="page tiles">
-      <h1>Tiles</h1>
+      <header class="heading">
+        <h1>Tiles</h1>
+        {tableName && (
+          <a href={detailsAddress(tableName)}>
+            Details of {tableName.database}.{tableName.table}
+          </a>
+        )}
+      </header>
       <Choices names={names} tableName={tableName} last={last} />
       {tiles !== undefined && span === undefined && <p class="hint">This table has no rows yet.</p>}
       {all.some((tile) => tile.objects > 0) && (

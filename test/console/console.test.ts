@@ -190,7 +190,7 @@ describe('the console', () => {
 
   test('draws the tiles of a table, and shows details of the selected one', async () => {
     const page = await open();
-    await page.getByRole('link', { name: 'Tiles' }).click();
+    await page.goto(`${server().url}/console#tiles`);
     await page.getByRole('button', { name: /^Tile \d+, 60 rows/ }).click();
     await page.getByText('60 rows,').waitFor();
   });
@@ -374,7 +374,7 @@ describe('the console', () => {
   test('asks for a reload when an upgrade has replaced its modules', async () => {
     const page = await open({ isIntercepted: true });
     await page.route(/tiles-.*[.]js$/, (route) => route.fulfill({ status: 404 }));
-    await page.getByRole('link', { name: 'Tiles' }).click();
+    await page.goto(`${server().url}/console#tiles`);
     await page.getByRole('alert').getByText('The server was updated').waitFor();
     await page.unroute(/tiles-.*[.]js$/);
     await page.getByRole('button', { name: 'Reload', exact: true }).click();
@@ -421,7 +421,8 @@ describe('the console', () => {
       (one) => one.scrollWidth > one.clientWidth && /auto|scroll/.test(getComputedStyle(one).overflowX),
     ).map((one) => one.outerHTML)`;
       for (const name of ['Dashboards', 'Now', 'Tiles', 'Tables']) {
-        await page.getByRole('link', { name }).click();
+        if (name === 'Tiles') await page.goto(`${server().url}/console#tiles`);
+        else await page.getByRole('link', { name }).click();
         await page.getByRole('heading', { name, exact: true }).waitFor();
         if (name === 'Tables') await page.getByText('measure name').first().waitFor();
         expect(await page.evaluate(isWider)).toBe(false);

@@ -16,8 +16,8 @@ test('the tile map divides a window by series key, and shows what a value prunes
   const [read, all] = /(\d+) of (\d+) objects/.exec(plan)!.slice(1).map(Number);
 
   const page = await open();
-  await page.getByRole('link', { name: 'Tiles' }).click();
-  await page.getByLabel('Table').selectOption('labs.fleet');
+  for (const name of ['Tables', 'fleet', 'Tiles'])
+    await page.getByRole('link', { name, exact: true }).click();
   const window = page.getByRole('button', { name: /^Window \d+/ });
   await window.click();
   expect(await page.locator('.object').count()).toBe(all);
@@ -33,4 +33,17 @@ test('the tile map divides a window by series key, and shows what a value prunes
 
   await page.getByLabel('Value').fill("no host's name");
   await page.getByText(`0 of ${all} objects remain`).waitFor();
+});
+
+test('the menu has no Tiles, but a link to that page opens it and leads to the table', async () => {
+  const page = await open();
+  const menu = page.getByRole('navigation', { name: 'Pages' });
+  expect(await menu.getByRole('link').allTextContents()).not.toContain('Tiles');
+  await page.goto(`${server().url}/console#tiles`);
+  await page.reload();
+  await page.getByLabel('Table').selectOption('plant.pumps');
+  await page.getByRole('button', { name: /^Tile \d+/ }).waitFor();
+  expect(await menu.locator('[aria-current]').textContent()).toBe('Tables');
+  await page.getByRole('link', { name: 'Details of plant.pumps' }).click();
+  await page.getByRole('heading', { name: 'Tables / plant.pumps' }).waitFor();
 });
