@@ -17,7 +17,11 @@ export function listTables({ catalog }: Needs<'catalog'>): Handler {
       .forAccount(context.accountId)
       .listTables(DatabaseName, pageRequest(members));
     return stringifyExact({
-      Tables: page.items.map((table) => renderTable(table, context)),
+      Tables: page.items.map((table) => ({
+        ...renderTable(table, context),
+        // An extension for the console, which offers only the settings that suit a table's kind.
+        ...table.schema.kind.toDescription(),
+      })),
       NextToken: page.token,
     });
   };
