@@ -16,6 +16,7 @@ import { Grid } from '../results/grid.tsx';
 import type { ResultRows } from '../results/rows.ts';
 import { type Unit, unitOf, valueText } from '../results/units.ts';
 import { NoResponse } from '../server/request.ts';
+import { zone } from '../times.ts';
 import { moved, type Panel, rangeOfPanel } from './board.ts';
 
 export interface PanelViewProps {
@@ -126,7 +127,7 @@ function useLatestRun(panel: Panel, version: number | undefined): Run | undefine
 
 function PanelResult(chart: Omit<ChartProps, 'lines'>) {
   const { rows } = chart.run;
-  const lines = useMemo(() => linesOf(rows), [rows]);
+  const lines = useMemo(() => linesOf(rows), [rows, zone.value]);
   const bars = useMemo(() => (lines ? undefined : barsOf(rows)), [rows]);
   if (lines) return <Chart lines={lines} {...chart} />;
   if (bars) return <Bars data={bars} />;

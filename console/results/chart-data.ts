@@ -9,7 +9,7 @@
  * Several values of a line at the same time become their mean, with a band around it.
  */
 import { distinctNames } from '../../src/codecs/text/api.ts';
-import { parseDateTime, zone } from '../times.ts';
+import { parseDateTime, zone, zoneName } from '../times.ts';
 import type { ResultRows } from './rows.ts';
 import { segmentsOf, type Trace } from './trace.ts';
 
@@ -111,6 +111,13 @@ function valueColumnsOf(rows: ResultRows) {
   });
   const bounds = new Set(all.flatMap(({ band }) => band));
   return all.filter(({ column }) => !bounds.has(column));
+}
+
+/** Names the time zone of the time axis. AT TIME ZONE returns times without the name of theirs. */
+export function zoneTextOf(rows: ResultRows): string {
+  const time = timeAxisOf(rows);
+  const isZoned = time !== undefined && rows.columns[time]?.isZoned === true;
+  return `Times in ${isZoned ? 'the zone of the query' : zoneName()}`;
 }
 
 function linesOfRows(rows: ResultRows): readonly Found[] {

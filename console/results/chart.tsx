@@ -11,7 +11,7 @@ import { columnsOf } from '../server/schema.ts';
 import { countText } from '../texts.ts';
 import { isDark } from '../theme.ts';
 import { zone } from '../times.ts';
-import type { Line } from './chart-data.ts';
+import { type Line, zoneTextOf } from './chart-data.ts';
 import {
   type ChartOptions,
   type ChartPanel,
@@ -97,6 +97,7 @@ export function Chart(props: ChartProps) {
         ))}
       </div>
       <div class="chart-footer">
+        <span class="hint">{zoneTextOf(run.rows)}.</span>
         <p class="hint">{found.length === 0 ? 'No matching lines.' : noteOf(props)}</p>
         {morePanels > 0 && (
           <button

@@ -8,7 +8,7 @@ import { isQuery } from '../server/query.ts';
 import { columnsOf, databases, tablesOf, viewKindOf } from '../server/schema.ts';
 import { useRows } from '../server/use-rows.ts';
 import { bytesText, countText } from '../texts.ts';
-import { minuteText } from '../times.ts';
+import { minuteText, zoneName } from '../times.ts';
 import type { ObjectFacts } from './object-data.ts';
 import {
   Bands,
@@ -200,7 +200,10 @@ function TimeAxis({ span: { from, until } }: { span: TimeSpan }) {
   return (
     <div class="time-axis hint">
       {[0, 0.25, 0.5, 0.75, 1].map((share) => (
-        <time key={share}>{minuteText((from + share * (until - from)) * 1000)}</time>
+        <time key={share}>
+          {minuteText((from + share * (until - from)) * 1000)}
+          {share === 1 && ` ${zoneName()}`}
+        </time>
       ))}
     </div>
   );

@@ -98,3 +98,17 @@ test('results refresh automatically, and keep their sort order', async () => {
   await expect.poll(() => cell.textContent()).not.toBe(first);
   await page.locator('[aria-sort="ascending"]').waitFor();
 });
+
+test('a chart names the time zone of its axis', async () => {
+  const page = await open({ timezoneId: 'Asia/Tokyo' });
+  await openTable(page);
+  const chart = page.locator('.chart');
+  await chart.getByText('Times in UTC').waitFor();
+  await page.getByRole('button', { name: /^last hour/ }).click();
+  await page.getByLabel('Time zone').selectOption('local');
+  await chart.getByText('Times in Asia/Tokyo').waitFor();
+  await page.keyboard.press('Escape');
+  await writeSql(page, "SELECT time AT TIME ZONE 'America/Denver', sent_bytes FROM plant.pumps");
+  await page.keyboard.press('Control+Enter');
+  await chart.getByText('Times in the zone of the query').waitFor();
+});
