@@ -11,6 +11,8 @@ import {
   type Built,
   type Filter,
   type How,
+  isListing,
+  labelledDimensions,
   MEASURES_MAX,
   promqlOf,
   type TableShape,
@@ -53,25 +55,29 @@ export function Builder() {
   return (
     <form class="builder" aria-label="Query builder" onSubmit={(event) => event.preventDefault()}>
       <Table built={built} />
-      <Measure built={built} shape={shape} />
-      <Choice
-        label="Show"
-        value={built.how}
-        options={shape.metric?.name ? { ...HOWS, rate: 'rate per second' } : HOWS}
-        choose={(how) => change({ how: how as How })}
-      />
-      <Choice
-        label="For each"
-        value={by ?? ''}
-        options={{ '': '–', ...labelsOf(dimensionsOf(shape)) }}
-        choose={(next) => showBuilt(next === '' ? rest : { ...rest, by: next }, shape)}
-      />
-      <Choice
-        label="Every"
-        value={built.every}
-        options={WIDTHS}
-        choose={(every) => change({ every, promql })}
-      />
+      {!isListing(built, shape) && (
+        <>
+          <Measure built={built} shape={shape} />
+          <Choice
+            label="Show"
+            value={built.how}
+            options={shape.metric?.name ? { ...HOWS, rate: 'rate per second' } : HOWS}
+            choose={(how) => change({ how: how as How })}
+          />
+          <Choice
+            label="For each"
+            value={by ?? ''}
+            options={{ '': '–', ...labelsOf(dimensionsOf(shape)) }}
+            choose={(next) => showBuilt(next === '' ? rest : { ...rest, by: next }, shape)}
+          />
+          <Choice
+            label="Every"
+            value={built.every}
+            options={WIDTHS}
+            choose={(every) => change({ every, promql })}
+          />
+        </>
+      )}
       <Filters built={built} shape={shape} choose={(filters) => change({ filters })} />
       <label class="promql">
         PromQL
@@ -87,7 +93,7 @@ export function Builder() {
 }
 
 function dimensionsOf({ metric, dimensions }: TableShape): readonly string[] {
-  return metric ? Object.keys(metric.labels).filter((name) => !/^__.*__$/.test(name)) : dimensions;
+  return metric ? labelledDimensions(metric) : dimensions;
 }
 
 /** A long list of measures can be narrowed to those whose names have all typed words. */
@@ -118,7 +124,7 @@ function Measure({ built, shape }: { built: Built; shape: TableShape }) {
         label="Measure"
         value={built.measure ?? ''}
         options={{
-          '': all,
+          '': shape.hasMetrics ? 'choose from a list' : all,
           ...labelsOf(isLong ? found : shape.measures),
           ...labelsOf(built.measure ? [built.measure] : []),
         }}

@@ -9,7 +9,9 @@
  * maximum, which the chart draws as a band.
  */
 import { columnText, quotedName } from '../../src/query/edit/api.ts';
+import type { TableName } from '../details/address.ts';
 import { BAND } from '../results/chart-data.ts';
+import type { Texts } from '../server/query.ts';
 import type { TableColumn } from '../server/schema.ts';
 
 export type How = 'avg' | 'min' | 'max' | 'sum' | 'last' | 'count' | 'rate';
@@ -54,6 +56,36 @@ export interface TableShape {
   readonly time?: string | undefined;
   /** Present if a measure of a single-measure table has been chosen. */
   readonly metric?: Metric | undefined;
+  /** Whether the measures are metrics of Prometheus or OpenTelemetry, which are charted singly. */
+  readonly hasMetrics?: boolean;
+}
+
+/** Whether the user has yet to choose a metric, from a list that takes the place of the chart. */
+export function isListing({ measure, promql }: Built, { hasMetrics = false }: TableShape): boolean {
+  return hasMetrics && measure === undefined && !promql;
+}
+
+/** Selects the measure name, metric name, type and labels of each metric, or of one measure. */
+export function metricsStatement({ database, table }: TableName, measure?: string): string {
+  return `SELECT measure_name, metric_name, metric_type, labels
+FROM system.metadata.metrics
+WHERE schema_name = ${textOf(database)} AND table_name = ${textOf(table)}${measure === undefined ? '' : ` AND measure_name = ${textOf(measure)}`}`;
+}
+
+/** Interprets a row of metricsStatement(). */
+export function metricOf([measure, name = null, told, json]: Texts[number]): Metric {
+  const labels = JSON.parse(json ?? '{}');
+  const type = told && told !== 'unknown' ? told : undefined;
+  // Not every sender of Prometheus metrics tells their types.
+  const goesByName = type ? type === 'histogram' || type === 'summary' : 'job' in labels;
+  const isCounter =
+    type === 'counter' || (goesByName && /_(total|count|sum|bucket)$/.test(measure ?? ''));
+  return { name, labels, isCounter: isCounter && name !== null };
+}
+
+/** Returns the dimensions of a metric, without those that the server uses for its own purposes. */
+export function labelledDimensions({ labels }: Metric): readonly string[] {
+  return Object.keys(labels).filter((name) => !/^__.*__$/.test(name));
 }
 
 /** A chart with more measures would be slow and unreadable. */
@@ -90,6 +122,7 @@ export function timeFilterOf({ time = 'time' }: TableShape): string {
 /** Bins follow the clocks of the zone, which makes no difference below an hour. */
 export function statementOf(built: Built, shape: TableShape, zone = 'UTC'): string {
   const { database, table, by, every, measure } = built;
+  if (isListing(built, shape)) return metricsStatement(built);
   const promql = promqlOf(built, shape);
   if (promql !== '') return promqlStatement(built, promql);
   const time = columnText(shape.time ?? 'time');

@@ -9,11 +9,13 @@ import { zone, zoneName } from '../times.ts';
 import {
   type Built,
   type Filter,
+  isListing,
   type Metric,
+  metricOf,
+  metricsStatement,
   shapeOf,
   statementOf,
   type TableShape,
-  textOf,
 } from './built.ts';
 import {
   builtOf,
@@ -21,6 +23,7 @@ import {
   openText,
   runTexts,
   showNewest,
+  stopRuns,
   tab,
   timeRange,
   view,
@@ -32,6 +35,8 @@ const ROWS_MIN = 60;
 /** Reading more rows than this may be slow. */
 const ROWS_MAX = 1_000_000;
 const MINUTE_MS = 60_000;
+/** The dimensions that Prometheus and OpenTelemetry give to their metrics. */
+const SENDER_LABELS = new Set(['job', 'service.name', '__name__']);
 
 /** A time span that includes both of its ends. */
 export interface Span {
@@ -42,7 +47,7 @@ export interface Span {
 /**
  * Charts each measure over the last hour, or else over the times that the table has. With `within`,
  * the chart covers the rows in that span instead. For a plain view, or a table without numeric
- * measures, shows the newest rows.
+ * measures, shows the newest rows. For a table of metrics, lists them.
  */
 export async function drawTable(
   name: TableName,
@@ -69,7 +74,10 @@ export async function drawTable(
 
 let measuresChosen = 0;
 
-/** Charts one measure, or all. A counter is shown as a rate, and loses the labels that it lacks. */
+/**
+ * Charts one measure, or all. A counter is shown as a rate, and loses the labels that it lacks. The
+ * buckets of a histogram get a line each, because they overlap and their sum means nothing.
+ */
 export async function showMeasure(
   chosen: Built,
   shape: TableShape,
@@ -78,7 +86,7 @@ export async function showMeasure(
   const isMetric = measure !== undefined && shape.valueColumns.length > 0;
   const turn = ++measuresChosen;
   const before = builtOf(tab.value)?.built;
-  const metric = isMetric ? await metricOf(chosen, measure).catch(() => undefined) : undefined;
+  const metric = isMetric ? await fetchMetric(chosen, measure).catch(() => undefined) : undefined;
   // The user may have chosen another measure in the meantime, or changed other settings.
   if (turn !== measuresChosen) return;
   const now = builtOf(tab.value)?.built;
@@ -89,6 +97,7 @@ export async function showMeasure(
   const next: Built = {
     ...built,
     ...(measure !== undefined && { measure }),
+    ...(metric?.isCounter && has('le') && { by: 'le' }),
     ...(by !== undefined && has(by) && { by }),
     how: metric?.isCounter ? 'rate' : built.how === 'rate' ? 'avg' : built.how,
     filters: built.filters.filter(({ column }) => has(column)),
@@ -96,30 +105,22 @@ export async function showMeasure(
   showBuilt(next, { ...shape, metric });
 }
 
-async function metricOf(
-  { database, table }: TableName,
-  measure: string,
-): Promise<Metric | undefined> {
-  const [[name = null, type, json] = []] = await queryTexts(
-    `SELECT metric_name, metric_type, labels FROM system.metadata.metrics
-    WHERE schema_name = ${textOf(database)} AND table_name = ${textOf(table)}
-    AND measure_name = ${textOf(measure)}`,
-  );
-  if (!json) return undefined;
-  const labels = JSON.parse(json);
-  // Not every sender of Prometheus metrics tells their types.
-  const goesByName = type ? type === 'histogram' || type === 'summary' : 'job' in labels;
-  const isCounter =
-    type === 'counter' || (goesByName && /_(total|count|sum|bucket)$/.test(measure));
-  return { name, labels, isCounter: isCounter && name !== null };
+async function fetchMetric(name: TableName, measure: string): Promise<Metric | undefined> {
+  const [row] = await queryTexts(metricsStatement(name, measure));
+  return row && metricOf(row);
 }
 
-/** Generates the statement for the query builder's settings, and runs it. */
+/** Generates the statement for the query builder's settings, and runs it. The list of metrics fetches its own rows. */
 export function showBuilt(built: Built, shape: TableShape): void {
   const text = statementOf(built, shape, zoneName());
   openText(text);
   tab.value.built.value = { text, built, shape };
-  runTexts([text]);
+  if (isListing(built, shape)) {
+    stopRuns();
+    tab.value.runs.value = [];
+  } else {
+    runTexts([text]);
+  }
 }
 
 zone.subscribe(() => {
@@ -131,7 +132,21 @@ zone.subscribe(() => {
 export async function shapeOfTable({ database, table }: TableName): Promise<TableShape> {
   const columns = (await whenKnown(() => columnsOf(database, table))) ?? [];
   const isSingle = columns.some(({ kind }) => kind === 'measure_value');
-  return shapeOf(columns, isSingle ? await measureNames({ database, table }, columns) : []);
+  if (!isSingle) return shapeOf(columns, []);
+  const names = await measureNames({ database, table }, columns);
+  if (names.length < 2 || !(await holdsMetrics({ database, table }, columns)))
+    return shapeOf(columns, names);
+  // Multi-measure columns, such as those of OpenTelemetry's histograms, would hide all other metrics.
+  const single = columns.filter(({ kind }) => kind !== 'multi');
+  return { ...shapeOf(single, names), hasMetrics: true };
+}
+
+/** Metrics are recognized by the labels that their senders add, or else by declared types. */
+async function holdsMetrics(name: TableName, columns: readonly TableColumn[]): Promise<boolean> {
+  if (columns.some((each) => each.kind === 'dimension' && SENDER_LABELS.has(each.name)))
+    return true;
+  const sql = `${metricsStatement(name)} AND metric_type IS NOT NULL LIMIT 1`;
+  return (await queryTexts(sql).catch(() => [])).length > 0;
 }
 
 async function measureNames(

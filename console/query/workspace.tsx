@@ -9,6 +9,7 @@ import { SchemaTree } from '../schema/tree.tsx';
 import { databases, firstTable } from '../server/schema.ts';
 import { msText, rowsText } from '../texts.ts';
 import { minuteText } from '../times.ts';
+import { isListing } from './built.ts';
 import { linkToTab } from './link.ts';
 import { history, type PastStatement } from './past.ts';
 import { chooseRange, RangePicker } from './range-picker.tsx';
@@ -32,6 +33,7 @@ import {
 
 const Builder = later(async () => (await import('./builder.tsx')).Builder);
 const Editor = later(async () => (await import('./editor.tsx')).Editor);
+const MetricList = later(async () => (await import('./metric-list.tsx')).MetricList);
 const SavedQueries = later(async () => (await import('../saved/saved-queries.tsx')).SavedQueries);
 const Welcome = later(async () => (await import('../welcome/welcome.tsx')).Welcome);
 
@@ -71,11 +73,20 @@ export function Workspace() {
           <Toolbar />
           {builtOf(tab.value) && <Builder />}
           <Editor />
-          {tab.value.runs.value.length > 0 ? <ResultPanel /> : <Welcome />}
+          <Outcome />
         </main>
       )}
     </div>
   );
+}
+
+/** The area below the editor: a result, the metrics to choose from, or the first steps. */
+function Outcome() {
+  if (tab.value.runs.value.length > 0) return <ResultPanel />;
+  const shown = builtOf(tab.value);
+  if (shown && isListing(shown.built, shown.shape))
+    return <MetricList key={shown.text} shown={shown} />;
+  return <Welcome />;
 }
 
 function Tabs() {
