@@ -10,6 +10,7 @@ import { useRows } from '../server/use-rows.ts';
 import { countText, rowsText } from '../texts.ts';
 import {
   BINS,
+  equalRowsStatement,
   frequentStatement,
   histogramStatement,
   type Quantity,
@@ -37,7 +38,8 @@ export function Column({ column, rows }: ColumnProps) {
         }}
       >
         <b>{name}</b> <span class="type">{type}</span>
-        <span class="hint">{isDimension ? 'dimension' : 'measure'}</span>
+        {rows.time && <span class="hint">{isDimension ? 'dimension' : 'measure'}</span>}
+        {!rows.time && isDimension && <span class="hint">key</span>}
         {comment && <span class="comment">{comment}</span>}
       </button>
       {isOpen.value && <Values column={column} rows={rows} />}
@@ -50,7 +52,7 @@ function Values({ column, rows }: ColumnProps) {
   if (found instanceof Error) return <p class="error">{found.message}</p>;
   const [min, max, distinct, count] = found?.[0] ?? [];
   if (found === undefined) return <p class="hint">Reading …</p>;
-  if (!min || !max) return <p class="hint">No values in this time range.</p>;
+  if (!min || !max) return <p class="hint">No values{rows.time && ' in this time range'}.</p>;
   const isNumber = ['double', 'bigint', 'integer'].includes(column.type);
   const bounds = [Number(min), Number(max)] as const;
   const textOf = (text: string) =>
@@ -122,24 +124,31 @@ function showRows(sql: string): void {
   runAll();
 }
 
-/** Lists the most frequent values. Clicking a dimension value charts the table filtered by it. */
+/**
+ * Lists the most frequent values. Clicking a dimension value charts the table filtered by it. In a
+ * table without time, clicking any value shows its rows.
+ */
 function Frequent({ column, rows }: ColumnProps) {
   const found = useRows(frequentStatement(rows, column));
   if (!Array.isArray(found)) return null;
   const most = Number(found[0]?.[1]);
   const draw = (value: string) => {
+    if (!rows.time) return showRows(equalRowsStatement(rows, column, value));
     location.hash = 'query';
-    void drawTable(rows, { filters: [{ column: column.name, value }] });
+    void drawTable(
+      { database: rows.database, table: rows.table },
+      { filters: [{ column: column.name, value }] },
+    );
   };
   return (
     <ul class="frequent">
       {found.map(([value, count]) => (
         <li key={value}>
-          {column.isDimension ? (
+          {column.isDimension || !rows.time ? (
             <button
               type="button"
               class="quiet"
-              title="Chart the rows with this value"
+              title={`${rows.time ? 'Chart' : 'Show'} the rows with this value`}
               onClick={() => draw(value ?? '')}
             >
               {value}

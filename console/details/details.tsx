@@ -1,24 +1,28 @@
 /**
  * The details page: a table's size, series cardinality and column statistics, or a view's query.
+ * It leaves out what does not apply to the kind of table, such as a time range for a lookup table.
  */
 
 import { useSignal } from '@preact/signals';
 import { useEffect, useMemo } from 'preact/hooks';
 import { quotedText } from '../../src/base/text/sql-quotes.ts';
-import { quotedName } from '../../src/query/edit/api.ts';
+import type { TableKind } from '../../src/catalog/kinds/table-kind.ts';
+import { columnText, quotedName } from '../../src/query/edit/api.ts';
 import { type FactColumn, FactTable } from '../fact-table.tsx';
+import { shapeOf } from '../query/built.ts';
 import { RangePicker } from '../query/range-picker.tsx';
 import { drawTable, growthOf, rangeWithRows } from '../query/table-chart.ts';
 import { chosenTable, showNewest, timeRange } from '../query/tabs.ts';
 import { boundsOf, type TimeRange } from '../query/time-range.ts';
-import { ageText, type TableGrowth } from '../schema/growth.ts';
+import { ageText, newestText, type TableGrowth } from '../schema/growth.ts';
 import { useGrowth } from '../schema/use-growth.ts';
-import { columnsOf, schemaVersion, viewKindOf } from '../server/schema.ts';
+import { columnsOf, isTimeless, viewKindOf } from '../server/schema.ts';
 import { useRows } from '../server/use-rows.ts';
 import { bytesText, countText } from '../texts.ts';
 import { ActiveSeries } from './active-series.tsx';
 import type { TableName } from './address.ts';
 import { Column } from './column.tsx';
+import { kindText, useKind } from './kind.ts';
 import { quantitiesOf, seriesStatement, type TableRows } from './statements.ts';
 import { useRejections } from './use-rejections.ts';
 import { ViewDetails } from './view-details.tsx';
@@ -29,6 +33,10 @@ const COLUMNS_MAX = 100;
 export function Details({ name }: { name: TableName }) {
   const { database, table } = name;
   const kind = viewKindOf(database, table);
+  const columns = columnsOf(database, table);
+  const hasTime = columns !== undefined && !isTimeless(database, table);
+  const { measures, valueColumns } = shapeOf(columns ?? [], []);
+  const hasNumbers = measures.length + valueColumns.length > 0;
   useEffect(() => {
     chosenTable.value = name;
   }, [database, table]);
@@ -42,29 +50,46 @@ export function Details({ name }: { name: TableName }) {
         <h1>
           <a href="#tables">Tables</a> / {database}.{table}
         </h1>
-        {kind !== 'view' && (
+        {kind !== 'view' && hasTime && hasNumbers && (
           <button type="button" class="primary" onClick={show(() => drawTable(name))}>
             Chart
           </button>
         )}
         <button type="button" onClick={show(() => showNewest(name))}>
-          Newest rows
+          {hasTime ? 'Newest rows' : 'Rows'}
         </button>
-        {kind !== 'view' && (
+        {kind !== 'view' && hasTime && (
           <a class="button" href="#tiles">
             Tiles
           </a>
         )}
       </header>
       <Comment name={name} />
-      {kind === undefined ? <TableDetails name={name} /> : <ViewDetails name={name} kind={kind} />}
+      {kind === undefined ? (
+        <TableDetails key={`${database}/${table}`} name={name} />
+      ) : (
+        <ViewDetails name={name} kind={kind} />
+      )}
     </main>
   );
 }
 
 function TableDetails({ name }: { name: TableName }) {
+  const kind = useKind(name);
+  if (kind === undefined) return null;
+  const text = kindText(kind);
+  const hasTime = kind.hasTime && !isTimeless(name.database, name.table);
+  return (
+    <>
+      {text && <p class="comment hint">{text}</p>}
+      {hasTime ? <TimedContents name={name} kind={kind} /> : <Contents name={name} kind={kind} />}
+    </>
+  );
+}
+
+/** Chooses a time range that has rows, and lets the user change it. */
+function TimedContents({ name, kind }: ContentsProps) {
   const { database, table } = name;
-  const growth = useGrowth(database, table);
   const isChosen = useSignal(false);
   useEffect(() => {
     void growthOf(name)
@@ -85,7 +110,7 @@ function TableDetails({ name }: { name: TableName }) {
         <RangePicker choose={choose} />
         <span class="hint">Series and column statistics cover this time range.</span>
       </div>
-      {isChosen.value && <Contents name={name} growth={growth} />}
+      {isChosen.value && <Contents name={name} kind={kind} range={timeRange.value} />}
     </>
   );
 }
@@ -100,30 +125,37 @@ WHERE schema_name = ${quotedText(database)} AND table_name = ${quotedText(table)
 
 interface ContentsProps {
   readonly name: TableName;
-  readonly growth: TableGrowth | undefined;
+  readonly kind: TableKind;
+  /** Absent for a table without time, whose statistics cover all rows. */
+  readonly range?: TimeRange;
 }
 
-function Contents({ name: { database, table }, growth }: ContentsProps) {
-  void schemaVersion.value;
+function Contents({ name: { database, table }, kind, range }: ContentsProps) {
+  const growth = useGrowth(database, table);
   const columns = columnsOf(database, table) ?? [];
-  const range = timeRange.value;
+  const column = columns.find((each) => each.kind === 'time')?.name ?? kind.timeColumn ?? 'time';
   const rows = useMemo((): TableRows => {
+    if (range === undefined) return { database, table };
     const { fromMs, toMs } = boundsOf(range, Date.now());
-    const condition = `time BETWEEN from_milliseconds(${fromMs}) AND from_milliseconds(${toMs})`;
-    return { database, table, range: condition };
-  }, [database, table, range]);
+    const condition = `${columnText(column)} BETWEEN from_milliseconds(${fromMs}) AND from_milliseconds(${toMs})`;
+    return { database, table, time: { column, range: condition } };
+  }, [database, table, column, range]);
   const measures = useRows(`SHOW MEASURES FROM ${quotedName(database)}.${quotedName(table)}`);
+  // All rows of a table with a primary key have the same measure name.
   const dimensions = columns
-    .filter(({ kind }) => kind === 'dimension' || kind === 'measure_name')
+    .filter(
+      (each) => each.kind === 'dimension' || (each.kind === 'measure_name' && !kind.hasPrimaryKey),
+    )
     .map((each) => each.name);
-  const counts = useRows(dimensions.length > 1 ? seriesStatement(rows, dimensions) : undefined);
+  const hasSeries = range !== undefined && columns.some((each) => each.kind === 'dimension');
+  const counts = useRows(hasSeries ? seriesStatement(rows, dimensions) : undefined);
   const series = Array.isArray(counts) ? (counts[0] ?? []).map(Number) : undefined;
   const all = quantitiesOf(columns, Array.isArray(measures) ? measures : []);
   return (
     <>
-      <Cards growth={growth} series={series?.[0]} />
+      <Cards growth={growth} series={series?.[0]} hasTime={range !== undefined} />
       <Rejections database={database} table={table} />
-      {dimensions.some((each) => each === 'job' || each === 'service.name') && (
+      {hasSeries && dimensions.some((each) => each === 'job' || each === 'service.name') && (
         <ActiveSeries database={database} table={table} />
       )}
       {counts instanceof Error && <p class="error">{counts.message}</p>}
@@ -141,24 +173,28 @@ function Contents({ name: { database, table }, growth }: ContentsProps) {
   );
 }
 
-function Cards({
-  growth,
-  series,
-}: {
-  growth: TableGrowth | undefined;
-  series: number | undefined;
-}) {
+interface CardsProps {
+  readonly growth: TableGrowth | undefined;
+  readonly series: number | undefined;
+  readonly hasTime: boolean;
+}
+
+type Figure = readonly [label: string, text: string | undefined];
+
+function Cards({ growth, series, hasTime }: CardsProps) {
   const { atMs = 0, rows, bytes, newestMs, perSecond } = growth ?? {};
-  const figures: readonly (readonly [string, string | undefined])[] = [
+  const sizes: readonly Figure[] = [
     ['Rows', rows === undefined ? undefined : countText(rows)],
     ['Size', bytes === undefined ? undefined : bytesText(bytes)],
+  ];
+  const overTime: readonly Figure[] = [
     ['Series', series === undefined ? undefined : countText(series)],
-    ['Newest row', newestMs === undefined ? undefined : `${ageText(atMs - newestMs)} ago`],
+    ['Newest row', newestMs === undefined ? undefined : newestText(atMs, newestMs)],
     ['Rows per second', perSecond === undefined ? undefined : countText(perSecond)],
   ];
   return (
     <div class="cards">
-      {figures.map(([label, text]) => (
+      {[...sizes, ...(hasTime ? overTime : [])].map(([label, text]) => (
         <section key={label} class="card">
           <h2>{label}</h2>
           <strong>{text ?? '–'}</strong>

@@ -11,7 +11,11 @@ import {
   valuesStatement,
 } from './statements.ts';
 
-const ROWS = { database: 'plant', table: 'odd name', range: 'time > ago(1h)' };
+const ROWS = {
+  database: 'plant',
+  table: 'odd name',
+  time: { column: 'time', range: 'time > ago(1h)' },
+};
 const column = (name: string, kind: TableColumn['kind'], type: string) =>
   ({ name, kind, type: { kind: type } }) as TableColumn;
 

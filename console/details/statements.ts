@@ -1,15 +1,16 @@
 /**
  * Statements that profile a table: cardinality by dimension, column statistics and value
- * frequencies. Each is limited to one time range.
+ * frequencies. Each is limited to one time range, if the table has a time.
  */
+import { quotedText } from '../../src/base/text/sql-quotes.ts';
 import { columnText, quotedName } from '../../src/query/edit/api.ts';
 import type { TableColumn } from '../server/schema.ts';
 
 export interface TableRows {
   readonly database: string;
   readonly table: string;
-  /** A condition on `time`. */
-  readonly range: string;
+  /** The name of the time column, and a condition on it. Absent for a table without time. */
+  readonly time?: { readonly column: string; readonly range: string };
 }
 
 /** A column, or one measure of a single-measure table, where measures share a value column. */
@@ -28,9 +29,13 @@ export interface Quantity {
 export const BINS = 24;
 const VALUES_MAX = 12;
 
-function fromOf({ database, table, range }: TableRows, condition?: string): string {
-  const where = condition === undefined ? range : `${range} AND ${condition}`;
-  return `FROM ${quotedName(database)}.${quotedName(table)} WHERE ${where}`;
+function fromOf(
+  { database, table, time }: TableRows,
+  ...conditions: (string | undefined)[]
+): string {
+  const all = [time?.range, ...conditions].filter((each) => each !== undefined);
+  const where = all.length === 0 ? '' : ` WHERE ${all.join('\n  AND ')}`;
+  return `FROM ${quotedName(database)}.${quotedName(table)}${where}`;
 }
 
 /** `measures` holds the result rows of SHOW MEASURES. */
@@ -67,6 +72,7 @@ export function seriesStatement(rows: TableRows, columns: readonly string[]): st
   const names = columns.map(columnText);
   const without = names.map((name) => {
     const others = names.filter((each) => each !== name);
+    if (others.length === 0) return 'least(count(*), 1)';
     return `(SELECT count(*) FROM (SELECT DISTINCT ${others.join(', ')} FROM series))`;
   });
   const counts = ['count(*)', ...names.map((name) => `count(DISTINCT ${name})`), ...without];
@@ -89,13 +95,13 @@ export function histogramStatement(
   const width = (max - min) / BINS;
   const bin = `floor((${value} - ${doubleOf(min)}) / ${doubleOf(width)})`;
   return `SELECT least(${bin}, ${doubleOf(BINS - 1)}), count(${value})
-${fromOf(rows, condition)} AND ${value} IS NOT NULL GROUP BY 1`;
+${fromOf(rows, condition, `${value} IS NOT NULL`)} GROUP BY 1`;
 }
 
 /** Selects the most frequent values with their counts, in descending order. */
 export function frequentStatement(rows: TableRows, { value, condition }: Quantity): string {
   return `SELECT CAST(${value} AS varchar), count(*)
-${fromOf(rows, condition)} AND ${value} IS NOT NULL GROUP BY 1 ORDER BY 2 DESC LIMIT ${VALUES_MAX}`;
+${fromOf(rows, condition, `${value} IS NOT NULL`)} GROUP BY 1 ORDER BY 2 DESC LIMIT ${VALUES_MAX}`;
 }
 
 /** Selects the newest rows whose value is between `from` and `to`. */
@@ -104,10 +110,22 @@ export function rowsStatement(
   { value, condition }: Quantity,
   [from, to]: readonly [number, number],
 ): string {
-  return `SELECT *
-${fromOf(rows, condition)}
-  AND ${value} BETWEEN ${doubleOf(from)} AND ${doubleOf(to)}
-ORDER BY time DESC LIMIT 100`;
+  return someRows(rows, condition, `${value} BETWEEN ${doubleOf(from)} AND ${doubleOf(to)}`);
+}
+
+/** Selects rows whose value has this text, as frequentStatement() returns it. */
+export function equalRowsStatement(
+  rows: TableRows,
+  { value, type, condition }: Quantity,
+  text: string,
+): string {
+  const valueText = type === 'varchar' ? value : `CAST(${value} AS varchar)`;
+  return someRows(rows, condition, `${valueText} = ${quotedText(text)}`);
+}
+
+function someRows(rows: TableRows, ...conditions: (string | undefined)[]): string {
+  const order = rows.time ? `ORDER BY ${columnText(rows.time.column)} DESC ` : '';
+  return `SELECT *\n${fromOf(rows, ...conditions)}\n${order}LIMIT 100`;
 }
 
 function doubleOf(value: number): string {

@@ -1,7 +1,9 @@
 /** The page that lists databases, tables and scheduled queries, with forms to manage them. */
 import { signal, useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
+import { TableKind } from '../../src/catalog/kinds/table-kind.ts';
 import { detailsAddress } from '../details/address.ts';
+import { kindName } from '../details/kind.ts';
 import { type FactColumn, FactTable } from '../fact-table.tsx';
 import { droppedFiles } from '../import/dropped-file.ts';
 import { FileButton } from '../import/file-button.tsx';
@@ -182,6 +184,11 @@ function kindOf({ DatabaseName, TableName }: TableFacts) {
   return viewKindOf(DatabaseName, TableName) ?? 'table';
 }
 
+/** Neither a plain view, which stores no rows, nor a table without time has a retention. */
+function hasRetention(table: TableFacts): boolean {
+  return kindOf(table) !== 'view' && TableKind.fromDescription(table).hasTime;
+}
+
 const TABLE_COLUMNS: readonly FactColumn<TableFacts>[] = [
   { head: 'Database', cell: ({ DatabaseName }) => DatabaseName },
   {
@@ -191,27 +198,31 @@ const TABLE_COLUMNS: readonly FactColumn<TableFacts>[] = [
       <a href={detailsAddress({ database, table })}>{table}</a>
     ),
   },
-  { head: 'Kind', cell: kindOf },
+  {
+    head: 'Kind',
+    cell: (table) =>
+      kindOf(table) === 'table' ? kindName(TableKind.fromDescription(table)) : kindOf(table),
+  },
   {
     head: 'Memory retention',
     kind: 'number',
     cell: (table) =>
-      kindOf(table) === 'view'
-        ? '–'
-        : `${countText(table.RetentionProperties.MemoryStoreRetentionPeriodInHours)} h`,
+      hasRetention(table)
+        ? `${countText(table.RetentionProperties.MemoryStoreRetentionPeriodInHours)} h`
+        : '–',
   },
   {
     head: 'Magnetic retention',
     kind: 'number',
     cell: (table) =>
-      kindOf(table) === 'view'
-        ? '–'
-        : `${countText(table.RetentionProperties.MagneticStoreRetentionPeriodInDays)} d`,
+      hasRetention(table)
+        ? `${countText(table.RetentionProperties.MagneticStoreRetentionPeriodInDays)} d`
+        : '–',
   },
   {
     head: 'Late records',
     cell: (table) => {
-      if (kindOf(table) !== 'table') return '–';
+      if (kindOf(table) !== 'table' || !hasRetention(table)) return '–';
       return table.MagneticStoreWriteProperties?.EnableMagneticStoreWrites
         ? 'accepted'
         : 'rejected';
@@ -219,10 +230,11 @@ const TABLE_COLUMNS: readonly FactColumn<TableFacts>[] = [
   },
   {
     head: 'Partition key',
-    cell: (table) =>
-      kindOf(table) === 'table'
-        ? (table.Schema?.CompositePartitionKey?.[0]?.Name ?? 'measure name')
-        : '–',
+    cell: (table) => {
+      if (kindOf(table) !== 'table') return '–';
+      const usual = TableKind.fromDescription(table).hasTime ? 'measure name' : '–';
+      return table.Schema?.CompositePartitionKey?.[0]?.Name ?? usual;
+    },
   },
   {
     head: '',
@@ -231,7 +243,9 @@ const TABLE_COLUMNS: readonly FactColumn<TableFacts>[] = [
       const kind = kindOf(table);
       return (
         <>
-          {kind !== 'view' && <Do action={updateTable(table, kind)}>Retention</Do>}
+          {kind !== 'view' && hasRetention(table) && (
+            <Do action={updateTable(table, kind)}>Retention</Do>
+          )}
           <Do action={deleteTable(table, kind)}>Delete</Do>
         </>
       );

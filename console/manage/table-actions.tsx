@@ -1,10 +1,11 @@
 /** Form actions for databases and tables. */
 import { quotedName } from '../../src/base/text/sql-quotes.ts';
+import type { KindDescription } from '../../src/catalog/kinds/table-kind.ts';
 import type { ViewKind } from '../server/schema.ts';
 import type { Action } from './action-form.tsx';
 import { Field } from './action-form.tsx';
 
-export interface TableFacts {
+export interface TableFacts extends KindDescription {
   readonly DatabaseName: string;
   readonly TableName: string;
   readonly RetentionProperties: {

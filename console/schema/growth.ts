@@ -1,4 +1,5 @@
 /** Computes a table's size and ingest rate from two successive SHOW TILES results. */
+import { FUTURE_WINDOW_MS } from '../../src/base/limits/write.ts';
 import { countText, rowsText } from '../texts.ts';
 import { tileOf } from '../tiles/tile-data.ts';
 
@@ -46,8 +47,19 @@ export function ageText(ms: number): string {
   return `${Math.floor(age / size)} ${unit}`;
 }
 
-export function growthText({ atMs, rows, newestMs, perSecond }: TableGrowth): string {
+/** Formats `3 min ago`, or `in 2 d` for a row of a forecast. */
+export function newestText(atMs: number, newestMs: number): string {
+  // Any table accepts rows from clocks that are a little ahead.
+  const isFuture = newestMs > atMs + FUTURE_WINDOW_MS;
+  return isFuture ? `in ${ageText(newestMs - atMs)}` : `${ageText(atMs - newestMs)} ago`;
+}
+
+export function growthText(
+  { atMs, rows, newestMs, perSecond }: TableGrowth,
+  hasTime = true,
+): string {
   if (newestMs === undefined) return 'no rows yet';
   const rate = perSecond ? `, +${countText(perSecond)}/s` : '';
-  return `${rowsText(rows)}, newest ${ageText(atMs - newestMs)} ago${rate}`;
+  const newest = hasTime ? `, newest ${newestText(atMs, newestMs)}` : '';
+  return `${rowsText(rows)}${newest}${rate}`;
 }

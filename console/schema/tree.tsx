@@ -16,6 +16,7 @@ import {
   databases,
   fetchAllColumns,
   fetchedColumns,
+  isTimeless,
   knownTables,
   noticeChanges,
   reloadSchema,
@@ -256,13 +257,19 @@ function Row({ row }: { row: TreeRow }) {
 function Table({ row }: { row: TreeRow & { kind: 'table' } }) {
   const { key, database, table, isOpen } = row;
   const kind = viewKindOf(database, table);
+  const hasTime = !isTimeless(database, table);
   const choose = () => {
     toggle(key);
     if (!isOpen) void drawTable({ database, table });
   };
   return (
     <>
-      <button type="button" tabIndex={-1} title={`Chart the measures of ${table}`} onClick={choose}>
+      <button
+        type="button"
+        tabIndex={-1}
+        title={hasTime ? `Chart the measures of ${table}` : `Show the rows of ${table}`}
+        onClick={choose}
+      >
         {table}
       </button>
       {kind && (
@@ -274,7 +281,7 @@ function Table({ row }: { row: TreeRow & { kind: 'table' } }) {
         type="button"
         tabIndex={-1}
         class="quiet preview"
-        title={`Show the newest rows of ${table}`}
+        title={`Show the ${hasTime ? 'newest ' : ''}rows of ${table}`}
         onClick={() => void showNewest(row)}
       >
         rows
@@ -286,7 +293,7 @@ function Table({ row }: { row: TreeRow & { kind: 'table' } }) {
 /** Shows the row count, the age of the newest row and the ingest rate. */
 function Growth({ database, table }: { database: string; table: string }) {
   const growth = useGrowth(database, table);
-  const text = growth ? growthText(growth) : '';
+  const text = growth ? growthText(growth, !isTimeless(database, table)) : '';
   return (
     <a
       class="hint"

@@ -98,6 +98,13 @@ function keyOf(database: string, table: string): string {
   return `${database}\n${table}`;
 }
 
+/** Whether the rows have no time, as in a lookup table. False until the columns are cached. */
+export function isTimeless(database: string, table: string): boolean {
+  void schemaVersion.value;
+  const all = fetchedColumns(database, table) ?? [];
+  return all.length > 0 && all.every(({ kind }) => kind !== 'time');
+}
+
 /** Resolves with the column that orders a table's rows. A plain view may have none. */
 export async function timeColumnOf(database: string, table: string): Promise<string | undefined> {
   const all = await whenKnown(() => columnsOf(database, table));
