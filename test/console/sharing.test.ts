@@ -8,6 +8,7 @@ import { WriteRecordsCommand } from '@aws-sdk/client-timestream-write';
 import { expect, test } from 'vitest';
 import { type ConsolePage, writeSql } from '../support/clients/browser.ts';
 import { signedHeaders } from '../support/clients/sign.ts';
+import { rowsOf } from '../support/sql/rows.ts';
 import { serveConsole } from './serve-console.ts';
 
 const nowMs = Date.now();
@@ -188,7 +189,7 @@ test('a dashboard has its range, zone and refresh interval in every browser', as
   await expect.poll(() => other.getByLabel('Refresh').inputValue()).toBe('Refresh: off');
 });
 
-test('a click on a forecast charts its future rows', async () => {
+test('a click on a forecast charts its future rows, and so does its panel on a dashboard', async () => {
   for (const QueryString of [
     'CREATE TABLE plant.forecast (time timestamp, kwh double) WITH (future_window = 7d)',
     `INSERT INTO plant.forecast
@@ -199,4 +200,94 @@ test('a click on a forecast charts its future rows', async () => {
   const page = await open();
   await page.getByRole('button', { name: 'forecast', exact: true }).click();
   await page.getByRole('status').getByText('25 rows in').waitFor();
+
+  const pin = async (title: string, board: string) => {
+    await page.getByRole('button', { name: 'Pin', exact: true }).click();
+    await page.getByLabel('Title').fill(title);
+    await page.getByLabel('Dashboard').fill(board);
+    await page.keyboard.press('Enter');
+    return page.getByRole('region', { name: title });
+  };
+  const forecast = await pin('Tomorrow', 'Plan');
+  await forecast.getByText(/^last hour and next [23] days/).waitFor();
+  await forecast.getByText('Times in UTC').waitFor();
+  // Another panel ends now, until the whole dashboard is told to reach into the future.
+  await page.getByRole('link', { name: 'Query' }).click();
+  await run(page, "SELECT 'hours: ' || CAST(($__timeTo - $__timeFrom) / 3600000 AS varchar)");
+  const span = await pin('Span', 'Plan');
+  await span.getByText('hours: 1', { exact: true }).waitFor();
+  await forecast.locator('canvas').first().waitFor();
+  await page.getByRole('button', { name: /^last hour/ }).click();
+  await page.getByLabel('Future').selectOption('next 7 days');
+  await span.getByText('hours: 169').waitFor();
+  const other = await open();
+  await other.goto(page.url());
+  await other.getByRole('button', { name: /^last hour and next 7 days/ }).waitFor();
+  await other.getByRole('button', { name: /^last hour/ }).click();
+  await other.getByRole('button', { name: 'last day' }).click();
+  await other.getByText('hours: 192').waitFor();
+});
+
+test('the whole reason of a rejection is inside the window', async () => {
+  const Dimensions = [{ Name: 'pump', Value: 'east' }];
+  const record = { Dimensions, MeasureName: 'flow', Time: String(nowMs) };
+  const write = (MeasureValue: string) =>
+    server().write.send(
+      new WriteRecordsCommand({
+        DatabaseName: 'plant',
+        TableName: 'pumps',
+        Records: [{ ...record, MeasureValue }],
+      }),
+    );
+  await write('1');
+  await expect(write('2')).rejects.toThrow('have been rejected');
+  const page = await open({ viewport: { width: 900, height: 800 } });
+  await page.getByRole('link', { name: 'Now', exact: true }).click();
+  const { x, width } = (await page.getByText('A record already exists').boundingBox())!;
+  expect(x + width).toBeLessThanOrEqual(900);
+});
+
+test('a lookup table is shown without times, charts and retention', async () => {
+  for (const sql of [
+    'CREATE TABLE plant.devices (id bigint PRIMARY KEY, hall varchar, max_celsius double)',
+    "INSERT INTO plant.devices VALUES (1, 'east', 8), (2, 'west', 4), (3, 'west', 6)",
+  ])
+    await rowsOf(server().query, sql);
+  const page = await open();
+  await page.getByRole('link', { name: 'Tables' }).click();
+  const listed = page.getByRole('row').filter({ hasText: 'devices' });
+  await listed.getByText('lookup table').waitFor();
+  expect(await listed.getByRole('button').allTextContents()).toEqual(['Delete']);
+  expect(await listed.textContent()).not.toMatch(/\d|accepted|measure name/);
+  await listed.getByRole('link').click();
+  await page.getByText('its rows have no time').waitFor();
+  await page.getByRole('button', { name: /^hall/ }).click();
+  await page.getByRole('button', { name: 'west' }).waitFor();
+  expect(await page.locator('.card h2').allTextContents()).toEqual(['Rows', 'Size']);
+  expect(await page.getByRole('main').textContent()).not.toMatch(
+    /Chart|Tiles|Newest|series|range|measure/i,
+  );
+  await page.getByRole('button', { name: 'west' }).click();
+  await page.getByRole('status').getByText('2 rows in').waitFor();
+  await page.getByRole('button', { name: /^last hour/ }).waitFor();
+  await page.getByRole('button', { name: 'devices', exact: true }).click();
+  await page.getByRole('link', { name: '3 rows', exact: true }).waitFor();
+});
+
+test('the page of a table follows its time column, primary key and future rows', async () => {
+  for (const sql of [
+    `CREATE TABLE plant.prices (valid_at timestamp, market varchar, eur double, PRIMARY KEY (market, valid_at))
+      WITH (time_column = 'valid_at', future_window = 7d)`,
+    "INSERT INTO plant.prices VALUES (now() + 73h, 'north', 1), (now() + 1d, 'south', 3)",
+  ])
+    await rowsOf(server().query, sql);
+  const page = await open();
+  await page.goto(`${server().url}/console#tables=plant/prices`);
+  await page.getByText('The time column is valid_at. Rows may lie up to 7 d in').waitFor();
+  await page.getByText('in 3 d', { exact: true }).waitFor();
+  await page.getByText('Cardinality: 2 series').waitFor();
+  expect(await page.getByRole('rowheader').allTextContents()).toEqual(['market']);
+  await page.getByRole('button', { name: /^eur/ }).click();
+  await page.locator('.histogram button').first().click();
+  await page.getByRole('status').getByText('1 row in').waitFor();
 });
