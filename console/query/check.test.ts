@@ -44,3 +44,8 @@ test('an error at the end is marked at the last character', () => {
 test('nothing is marked while the schema is loading', () => {
   expect(marked('SELECT x FROM lab.slow')).toBeUndefined();
 });
+
+test('a system view is not marked as unknown', () => {
+  expect(marked('SELECT * FROM system.metadata.metrics')).toBeUndefined();
+  expect(marked('SELECT * FROM information_schema.tables')).toBeUndefined();
+});

@@ -10,6 +10,9 @@ export interface Mark {
   readonly text: string;
 }
 
+/** The console does not know the system views, so it leaves it to the server to check them. */
+const SYSTEM_VIEW = /^(system\.(metadata|jdbc)|information_schema)\./i;
+
 /** `text` is the statement before its macros were expanded. */
 export function markIn(
   text: string,
@@ -18,7 +21,7 @@ export function markIn(
 ): Mark | undefined {
   try {
     const mistake = mistakeIn(sql, schema);
-    if (mistake === undefined) return undefined;
+    if (mistake === undefined || SYSTEM_VIEW.test(sql.slice(mistake.at))) return undefined;
     const at = Math.min(origin(mistake.at), text.length);
     // An error at the end of the text is shown on the last character.
     const from = at === text.length ? Math.max(0, at - 1) : at;

@@ -127,10 +127,14 @@ export function closeTab(at: number): void {
   });
 }
 
+/** Matches a table with its qualifiers, also as the argument of promql(). The group is its name. */
+const FIRST_TABLE =
+  /\b(?:from|describe)\s+(?:promql\s*\(\s*)?(?:(?:"[^"]+"|\w+)\s*\.\s*)+("[^"]+"|\w+)/i;
+
 /** Returns a tab's title: the first table in its text, or else its first words. */
 export function titleOf(text: string): string {
   const words = text.replaceAll(/--[^\n]*|\/\*[\s\S]*?\*\//g, ' ').trim();
-  const table = /\b(?:from|describe)\s+("[^"]+"|\w+)\s*\.\s*("[^"]+"|\w+)/i.exec(words)?.[2];
+  const table = FIRST_TABLE.exec(words)?.[1];
   return table?.replaceAll('"', '') ?? (words.slice(0, 24) || 'New query');
 }
 

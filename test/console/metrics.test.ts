@@ -42,6 +42,7 @@ test('the first click lists the metrics, and a counter is charted as a rate', as
     .first()
     .waitFor();
   expect(await page.getByLabel('Show').inputValue()).toBe('rate');
+  await page.getByRole('tab', { name: 'pumps' }).waitFor();
 
   await page.getByLabel('Measure').selectOption('choose from a list');
   await listed.filter({ hasText: 'memory_7_bytes' }).click();
