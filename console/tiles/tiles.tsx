@@ -2,12 +2,13 @@
 import { type Signal, useSignal } from '@preact/signals';
 import { useMemo } from 'preact/hooks';
 import { quotedName } from '../../src/query/edit/api.ts';
+import { detailsAddress } from '../details/address.ts';
 import { chosenTable, tab } from '../query/tabs.ts';
 import { isQuery } from '../server/query.ts';
 import { columnsOf, databases, tablesOf, viewKindOf } from '../server/schema.ts';
 import { useRows } from '../server/use-rows.ts';
 import { bytesText, countText } from '../texts.ts';
-import { minuteText } from '../times.ts';
+import { minuteText, zoneName } from '../times.ts';
 import type { ObjectFacts } from './object-data.ts';
 import {
   Bands,
@@ -82,7 +83,14 @@ export function Tiles() {
   }
   return (
     <main class="page tiles">
-      <h1>Tiles</h1>
+      <header class="heading">
+        <h1>Tiles</h1>
+        {tableName && (
+          <a href={detailsAddress(tableName)}>
+            Details of {tableName.database}.{tableName.table}
+          </a>
+        )}
+      </header>
       <Choices names={names} tableName={tableName} last={last} />
       {tiles !== undefined && span === undefined && <p class="hint">This table has no rows yet.</p>}
       {all.some((tile) => tile.objects > 0) && (
@@ -192,7 +200,10 @@ function TimeAxis({ span: { from, until } }: { span: TimeSpan }) {
   return (
     <div class="time-axis hint">
       {[0, 0.25, 0.5, 0.75, 1].map((share) => (
-        <time key={share}>{minuteText((from + share * (until - from)) * 1000)}</time>
+        <time key={share}>
+          {minuteText((from + share * (until - from)) * 1000)}
+          {share === 1 && ` ${zoneName()}`}
+        </time>
       ))}
     </div>
   );
