@@ -89,7 +89,11 @@ describe('readConfig()', () => {
   });
 
   test('sends no notifications by default, and uses AWS credentials only for Amazon SNS', () => {
-    expect(read({}).notifications).toEqual({ sns: undefined, webhook: undefined });
+    expect(read({}).notifications).toEqual({
+      sns: undefined,
+      webhook: undefined,
+      destinations: [],
+    });
     expect(read({ flags: { 'sns-endpoint': 'aws' } }).notifications.sns).toEqual({});
     const keys = { 'sns-access-key': 'A', 'sns-secret-key': 'S' };
     const own = { 'sns-endpoint': 'http://127.0.0.1:4566' };

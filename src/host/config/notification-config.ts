@@ -48,6 +48,8 @@ const KEY_BYTES_MAX = 64;
 export function notificationConfig(value: (name: OptionName) => string): NotificationConfig {
   const sns = snsConfig(value);
   const [url, keyText] = [value('notify-webhook'), value('notify-webhook-key')];
+  if (keyText !== '' && url === '' && value('alert-destinations') === '')
+    throw new ConfigError('notify-webhook-key is given without notify-webhook');
   const key = keyText === '' ? undefined : webhookKey(keyText);
   const webhook = url === '' ? undefined : { url: webhookUrl(url), key };
   const entries = value('alert-destinations')
@@ -62,8 +64,6 @@ export function notificationConfig(value: (name: OptionName) => string): Notific
       address: url,
       key,
     });
-  if (key && destinations.length === 0)
-    throw new ConfigError('notify-webhook-key is given without notify-webhook');
   for (const destination of destinations) {
     const { name, accountId, format } = destination;
     if (format === 'sns' && sns === undefined)

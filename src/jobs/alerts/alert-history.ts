@@ -132,7 +132,7 @@ function alertOf(row: ResultRow): Alert {
     changedMs: Number(changedMs),
     activeMs: Number(activeMs),
     labels: labelsFrom(textEntries(labels)),
-    annotations: labelsFrom(textEntries(annotations)),
+    annotations: textEntries(annotations).flat(),
     measures: `${measures ?? '{}'}`,
     destinations: sentTo ? `${sentTo}`.split(',') : [],
   };

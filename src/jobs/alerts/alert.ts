@@ -20,8 +20,8 @@ export const BEHIND = 'behind';
 export interface Finding {
   readonly fingerprint: string;
   readonly labels: Labels;
-  /** They have the same form as labels. */
-  readonly annotations: Labels;
+  /** Names and texts in turn, like labels, but a text may be empty. */
+  readonly annotations: readonly string[];
   /** A JSON object with the columns that are not labels. */
   readonly measures: string;
 }

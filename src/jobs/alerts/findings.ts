@@ -70,8 +70,8 @@ async function findingOf(
   const labels = labelsFrom(own.set('alertname', rule.title ?? rule.name));
   const values = [...row.measures];
   const listed = values.map(([name, value]) => `${name} = ${measureText(value)}`).join(', ');
-  const defaults = new Map(rule.promql ? [] : [['summary', shortened(listed)]]);
-  const annotations = labelsFrom(await expanded(rule.annotations, defaults));
+  const defaults = new Map(rule.promql || listed === '' ? [] : [['summary', shortened(listed)]]);
+  const annotations = [...(await expanded(rule.annotations, defaults))].flat();
   const measures = `{${values.map(([name, value]) => `${JSON.stringify(name)}:${measureJson(value)}`)}}`;
   if (sumOf([...labels, ...annotations, measures], ({ length }) => length) > ALERT_CHARS_MAX)
     throw validation(`an alert has more than ${ALERT_CHARS_MAX} characters`);

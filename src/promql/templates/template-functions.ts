@@ -69,7 +69,6 @@ const OF_PROMETHEUS: Record<string, TemplateFunction> = {
     if (!isList(samples)) throw validation('sortByLabel needs the result of a query');
     return samples.toSorted((a, b) => compare(labelOf(a, name), labelOf(b, name)));
   },
-  args: (args) => new Map(args.map((each, at) => [`arg${at}`, each])),
   humanize: ([value]) => humanized(numberOf(value)),
   humanize1024([value]) {
     const prefixes = ['ki', 'Mi', 'Gi', 'Ti', 'Pi', 'Ei', 'Zi', 'Yi'];
@@ -217,6 +216,6 @@ function durationText(seconds: number): string {
 function timeText(seconds: number): string {
   if (!Number.isFinite(seconds)) return textOf(seconds);
   if (Math.abs(seconds) > 2 ** 63 / 1e9) throw validation(`${seconds} is not a valid time`);
-  const iso = new Date(Math.trunc(Math.round(seconds * 1e6) / 1000)).toISOString();
+  const iso = new Date(Number(BigInt(Math.trunc(seconds * 1e9)) / 1_000_000n)).toISOString();
   return `${iso.replace('T', ' ').replace(/\.?0*Z$/, '')} +0000 UTC`;
 }

@@ -100,7 +100,7 @@ function padded(
   const text = isNumber ? plain.replace(/^-/, '') : plain;
   const missing = Math.max(0, width - sign.length - [...text].length);
   if (flags.includes('-')) return sign + text + ' '.repeat(missing);
-  return flags.includes('0')
+  return flags.includes('0') && !/^\+?(Inf|NaN)$/.test(text)
     ? sign + '0'.repeat(missing) + text
     : ' '.repeat(missing) + sign + text;
 }

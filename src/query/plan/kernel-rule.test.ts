@@ -52,7 +52,7 @@ test.each([
 test.each([
   'SELECT host, time, count(*) FROM db.cpu GROUP BY host, time',
   'SELECT sum(hour(time)) FROM db.cpu',
-  `SELECT sum(power(${D}, 2.5)) FROM db.cpu`,
+  `SELECT sum(normal_cdf(0, 1, ${D})) FROM db.cpu`,
   `SELECT count(*) FROM db.cpu WHERE sin(${D}) > 0.5`,
   `SELECT sum(CAST(${D} AS bigint) + 1) FROM db.cpu`,
   `SELECT count(*) FROM db.cpu WHERE mod(CAST(${D} AS bigint), 7) = 3`,
