@@ -166,7 +166,8 @@ async function comparedWith(
   assert.deepEqual(found.flat().map(Number), wanted.flat().map(Number), name);
   const cells = { Tessera: seconds, ClickHouse: theirs, ratio: seconds / theirs };
   const row = `${name}, ${history.devices.toLocaleString('en-US')} devices`;
-  recordFigures({ table: 'loads', row, cells });
+  const chart = { line: 'Loading files, against ClickHouse', ratios: [cells.ratio] };
+  recordFigures({ table: 'loads', row, cells, chart });
   return `, ClickHouse ${theirs.toFixed(1)} s, ratio ${cells.ratio.toFixed(1)}`;
 }
 

@@ -101,8 +101,11 @@ async function measureClickHouse(harness: Harness, dataDir: string) {
   for (const [at, [table, measures]] of Object.entries(CLICKHOUSE_COLUMNS).entries()) {
     const files = `${dirname(objectFiles(dataDir)[at]![0]!)}/*.parquet`;
     const columns = `time DateTime64(6, \\'UTC\\'), symbol LowCardinality(String), ${measures}`;
+    // ClickHouse's manual recommends these codecs for time series.
+    const compressed = measures.replaceAll(/\w+64/g, (type) => `${type} CODEC(${type === 'Int64' ? 'Delta, ' : ''}ZSTD)`);
     await chdb.executeSql(
-      `CREATE TABLE bench.${table} ENGINE = MergeTree ORDER BY (symbol, time) ` +
+      `CREATE TABLE bench.${table} (time DateTime64(6, 'UTC') CODEC(Delta, ZSTD), ` +
+        `symbol LowCardinality(String), ${compressed}) ENGINE = MergeTree ORDER BY (symbol, time) ` +
         `AS SELECT * FROM file('${files}', 'Parquet', '${columns}')`,
     );
     await chdb.executeSql(`OPTIMIZE TABLE bench.${table} FINAL`);

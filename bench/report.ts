@@ -48,6 +48,7 @@ const RUNS = [
   'failovers',
   'promql --series 100000',
   'metrics-history',
+  'alerts',
   'small-requests --rounds 3',
   'overload --seconds 8 --over 5',
 ];

@@ -9,7 +9,8 @@
  * UNLOAD, objects with series indexes, a user, a database of another account, a plain view, a
  * downsampled view, and a materialized view with stored and stale bins. One mutation has been staged
  * and committed, and a crash has interrupted the staging of another. An append-only table has the
- * records of its imports: of a file that has grown, and of one that has replaced another.
+ * records of its imports: of a file that has grown, and of one that has replaced another. There is
+ * a firing alert with its history, a paused one, and a recording rule.
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
@@ -29,6 +30,7 @@ const COMMANDS = [
   'demo',
   'clock',
   'import',
+  'import prometheus-rules',
   'export',
   'inspect',
   'cluster',
@@ -54,6 +56,17 @@ const VIEWS = [
   `CREATE VIEW ${DATABASE}.totals AS SELECT host, sum(n) AS n FROM ${DATABASE}.hourly GROUP BY 1`,
   `CREATE MATERIALIZED VIEW ${DATABASE}.coarse AS DOWNSAMPLE ${DATABASE}.loaded EVERY 5m`,
 ];
+/** The first is in a snapshot, and the others are records of the metadata log. */
+const RULES = [
+  `CREATE ALERT ${DATABASE}."zu_hoch" EVERY 1h WITH (severity = 'warning', message = '{{ .host }} ü')
+   AS SELECT host, max(load) AS load FROM ${DATABASE}.hosts WHERE host = 'h1' GROUP BY 1`,
+  `CREATE ALERT ${DATABASE}."a/b" EVERY 1m FOR 5m KEEP FIRING FOR 1m
+   WITH (rule_file = 'f', rule_group = 'a', rule_position = 1, rule_name = 'b', row_limit = 9)
+   AS SELECT * FROM promql(${DATABASE}.fleet, 'missing > 0')`,
+  `ALTER ALERT ${DATABASE}."a/b" PAUSE`,
+  `CREATE RECORDING RULE ${DATABASE}."x:y" EVERY 1d WITH (labels = '{"a": "b"}', query_offset = 1m)
+   AS SELECT * FROM promql(${DATABASE}.fleet, 'sum(missing)')`,
+];
 /** The server is killed before it has saved these in a snapshot, compacted, or refreshed the view. */
 const LAST_CHANGES = [
   ...['up', '"up$markers"'].map(
@@ -70,6 +83,8 @@ const STAGED_CHANGES = {
   pending: `UPDATE ${DATABASE}.wide SET n = -1 WHERE n % 7 = 1`,
 };
 const QUERIES = [
+  'SHOW ALERTS',
+  `SHOW ACTIVE ALERTS FROM ${DATABASE}`,
   `SELECT count(*), sum(n), min(n) FROM ${DATABASE}.wide`,
   `SELECT node, count(*) FROM ${DATABASE}."up$markers" GROUP BY 1`,
   `SELECT * FROM ${DATABASE}.sales ORDER BY time`,
@@ -105,6 +120,8 @@ try {
   const flags = ['--clock', 'manual', '--tile-rows', '100', '--resident-tiles', '0'];
   const server = await start(flags);
   await fill(server.url);
+  await call(server.url, 'Query', { QueryString: RULES[0] });
+  await fetch(`${server.url}/clock/advance`, { method: 'POST', body: '{"by": "0s"}' });
   await server.stop();
   const staging = await start(flags);
   await call(staging.url, 'Query', { QueryString: STAGED_CHANGES.committed });
@@ -205,7 +222,7 @@ async function fillLogs(url) {
   const { Imports } = await call(url, 'ListImports', SALES);
   const replaced = Imports.find((record) => record.name === 'other.csv').file;
   importSales(url, 'other.csv', [7, 9], '--replace-import', replaced);
-  for (const QueryString of LAST_CHANGES) await call(url, 'Query', { QueryString });
+  for (const QueryString of [...LAST_CHANGES, ...RULES.slice(1)]) await call(url, 'Query', { QueryString });
   await writeHosts(url, Date.now() - 1000, 'recent');
   for (const change of ALTERATIONS) await call(url, 'Query', { QueryString: change });
   // A client that does not know the new names.

@@ -1,6 +1,7 @@
 /**
  * Checks the program's own invariants. A failed check is a bug in Tessera, never the caller's
- * mistake: AssertionError is not caught, so the process logs it and stops (main.ts).
+ * mistake. It fails the request in which it happens. Outside of a request, the process logs it and
+ * stops (main.ts).
  */
 
 export class AssertionError extends Error {

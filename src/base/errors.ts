@@ -1,12 +1,12 @@
 /**
  * The errors that clients can receive, under the names that Amazon Timestream gives them.
  *
- * There are two kinds of failure, and only two:
+ * Two kinds of failure can reach the top of a request:
  *
  *   ServiceError     a mistake of the caller, or a condition outside the program. It is thrown in
  *                    any module, and http/respond.ts turns it into an AWS error body and status.
- *   AssertionError   a bug in Tessera (base/assert.ts). It is not caught: the process logs it and
- *                    exits.
+ *   AssertionError   a bug in Tessera (base/assert.ts). Within a request, it is logged and
+ *                    fails that request. Anywhere else, the process logs it and exits.
  *
  * The statuses are those that Timestream returns. `scope` is the namespace before the `#` of
  * `__type`: errors in the API's service model belong to the service, and the others to the

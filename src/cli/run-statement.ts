@@ -2,6 +2,8 @@
  * Runs statements for `tessera query` and `tessera sql`. Rows go to stdout, and messages to stderr.
  */
 
+import type { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
 import {
   paginateQuery,
   type QueryCommandInput,
@@ -28,6 +30,7 @@ export class StatementRunner {
     this.#server = server;
     this.#client = queryClient(server);
     endWithConnection(this.#client);
+    printWarnings(this.#client);
   }
 
   /** Prints the rows of a statement. Throws CommandError, with the position of an error. */
@@ -100,6 +103,24 @@ function endWithConnection({ middlewareStack }: TimestreamQueryClient): void {
       return next(args);
     },
     { step: 'build', priority: 'high', name: 'endWithConnection' },
+  );
+}
+
+/** Prints the member `Warning` of the responses to statements that add rows. The SDK would drop it. */
+function printWarnings({ middlewareStack }: TimestreamQueryClient): void {
+  middlewareStack.add(
+    (next) => async (args) => {
+      const result = await next(args);
+      const { QueryString = '' } = args.input as QueryCommandInput;
+      if (!/\b(insert|merge)\s+into\b/i.test(QueryString)) return result;
+      const response = result.response as { statusCode: number; body: Readable | Uint8Array };
+      if (response.statusCode !== 200) return result;
+      response.body = await buffer(response.body as Readable);
+      const { Warning } = JSON.parse(response.body.toString());
+      if (Warning !== undefined) process.stderr.write(`warning: ${Warning}\n`);
+      return result;
+    },
+    { step: 'deserialize', priority: 'low', name: 'printWarnings' },
   );
 }
 

@@ -33,7 +33,7 @@ import { ChangePages, type QueryChange } from './change-pages.ts';
 import { planAlteration, runAlteration } from './ddl/alterations.ts';
 import { runDefinition } from './ddl/definitions.ts';
 import { planRuleChange, runRuleChange } from './ddl/rule-changes.ts';
-import { equalRowsWarning, type PreparedInsert, runInsert } from './insert/run-insert.ts';
+import { warningOn, type PreparedInsert, runInsert } from './insert/run-insert.ts';
 import { runMerge } from './insert/run-merge.ts';
 import { runMutation, runWithSubqueries } from './mutate/run-mutation.ts';
 import { SpoolFile } from './mutate/spool-file.ts';
@@ -127,7 +127,7 @@ function inserting(
       if (merge)
         return { row: rowOf(await runMerge({ ...insert, signal }, { file, pages }, deps)) };
       const result = await runInsert({ ...insert, signal }, pages, deps);
-      return { row: rowOf(result), warning: equalRowsWarning(insertion, result.equalRows) };
+      return { row: rowOf(result), warning: warningOn(insertion, result.equalRows) };
     },
   };
 }

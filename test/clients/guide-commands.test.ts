@@ -32,8 +32,6 @@ const NOT_RUN: Readonly<Record<string, string>> = {
   'npx tessera backup restore s3': 'needs a cluster; test/cluster/backup.test.ts has one',
   'npx tessera backup create s3': 'needs a cluster; test/cluster/backup.test.ts has one',
   'export OTEL_': 'configures an exporter; test/clients/otlp-exporters.test.ts runs two with it',
-  'prometheus-alertmanager ': 'keeps running; test/clients/prometheus.test.ts starts and ends it',
-  'vmalert ': 'keeps running; test/clients/prometheus.test.ts starts and ends it',
   'spark-sql ': 'needs Spark; test/clients/iceberg.test.ts has another client of the catalog',
   'docker ': 'needs Docker; test/operations/containers.test.ts runs what the image has',
   'kubectl ': 'needs Kubernetes',

@@ -32,7 +32,11 @@ const DAY = 86_400_000;
 const recipe = (guide: string, text: string) => codeBlockWith(`docs/guides/${guide}.md`, text);
 
 const SQL = {
-  rooms: recipe('alerting', 'CREATE TABLE plant.rooms'),
+  freezers: recipe('alerting', 'CREATE DATABASE plant'),
+  alerts: recipe('alerting', 'CREATE ALERT plant.thawing'),
+  showAlerts: recipe('alerting', 'SHOW ACTIVE ALERTS'),
+  pauseAlert: recipe('alerting', 'ALTER ALERT'),
+  promqlAlert: recipe('alerting', 'CREATE ALERT metrics.down'),
   resolutions: recipe('long-term-metrics', 'CREATE MATERIALIZED VIEW metrics.every_5m'),
   seriesCounts: recipe('long-term-metrics', 'SELECT kind, name, count'),
   seriesLimits: recipe('long-term-metrics', 'ALTER TABLE metrics.prometheus SET PROPERTIES series'),
@@ -162,9 +166,26 @@ test('grafana.md draws a line for each host', async () => {
   expect(await drawPanel(clients.query, panel)).toBe(2);
 });
 
-test('alerting.md keeps a limit for each room', async () => {
-  for (const sql of ['CREATE SCHEMA plant', ...statementsOf(SQL.rooms)]) await rows(sql);
-  expect(await rows('SELECT count(*) FROM plant.rooms')).toEqual([['2']]);
+test('alerting.md watches freezers and metrics', async () => {
+  const run = async (block: string) => {
+    for (const sql of statementsOf(block)) await rows(sql);
+  };
+  await run(SQL.freezers);
+  await rows("INSERT INTO plant.readings (device, time, celsius) VALUES ('fridge', now(), 11)");
+  await run(SQL.alerts);
+  const active = async () =>
+    (await rows('SHOW ACTIVE ALERTS FROM plant')).map(([name, state, , , , message]) => `${name} ${state}: ${message}`);
+  await expect.poll(active, { timeout: 30_000 }).toEqual([
+    'silent firing: Kühltruhe has sent nothing for 15 minutes',
+    'thawing firing: celsius = 11',
+    'too_warm pending: fridge is at 11 °C',
+  ]);
+  await run(`${SQL.showAlerts}${SQL.pauseAlert}`);
+  await run('CREATE DATABASE metrics;\nCREATE TABLE metrics.prometheus (job varchar, time timestamp);');
+  await run(SQL.promqlAlert);
+  const rules = (await rows('SHOW ALERTS')).map(([database, name]) => `${database}.${name}`);
+  expect(rules).toEqual(['metrics.down', 'plant.silent', 'plant.too_warm']);
+  for (const name of rules) await rows(`DROP ALERT ${name}`);
 });
 
 test('long-term-metrics.md downsamples a table, and finds and removes a job', async () => {

@@ -59,6 +59,10 @@ const RECORDED = [
   'count_over_time(ALERTS{alertname!="Numbers"}[630s])',
 ];
 
+type ListedAlert = Record<'labels' | 'annotations', Record<string, string>> & { state: string };
+/** A group of rules, or one of its rules. */
+type Listed = { name: string; file: string; interval: number; rules: readonly Listed[] };
+
 let clocked: ClockedServer;
 let manager: string;
 
@@ -126,7 +130,7 @@ test('a rule file fires and records as under promtool, at every evaluation', asy
   for (let minute = 0; minute < MINUTES; minute++) {
     if (minute > 0) await write('metrics', samplesAt(minute));
     await clocked.advance(minute > 0 ? '1m' : '0s');
-    const { alerts } = (await call('alerts')).data;
+    const alerts: readonly ListedAlert[] = (await call('alerts')).data.alerts;
     for (const alertname of [
       'InstanceDown',
       'JobMissing',
@@ -136,7 +140,7 @@ test('a rule file fires and records as under promtool, at every evaluation', asy
       'RuleFailing',
     ]) {
       const firing = alerts.filter(
-        (each) => each.state === 'firing' && each.labels.alertname === alertname,
+        (each) => each.state === 'firing' && each.labels['alertname'] === alertname,
       );
       if (firing.length > 0) fired.add(alertname);
       const exp_alerts = firing.map(({ labels, annotations }) => ({
@@ -177,14 +181,14 @@ test('a rule file fires and records as under promtool, at every evaluation', asy
 
 test("Prometheus's API lists the groups with their rules in order", async () => {
   const { call } = promqlClient(clocked.server, 'metrics');
-  const { groups } = (await call('rules')).data;
+  const groups: readonly Listed[] = (await call('rules')).data.groups;
   expect(
     groups.map(({ name, file, interval, rules }) => [name, file, interval, rules.length]).sort(),
   ).toEqual([
     ['disks', RULES, 60, 2],
     ['node', RULES, 60, 10],
   ]);
-  const [node] = (await call('rules', { type: 'alert', 'rule_group[]': 'node' })).data.groups;
+  const [node]: [Listed] = (await call('rules', { type: 'alert', 'rule_group[]': 'node' })).data.groups;
   expect(node.rules.map(({ name }) => name)).toEqual([
     'InstanceDown',
     'JobMissing',

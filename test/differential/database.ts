@@ -433,6 +433,10 @@ export class Database {
     return { ...stores, ...this.#cluster!, timers: systemTimers, logger };
   }
 
+  service(executor: Executor): QueryService {
+    return this.#executors.get(executor) as QueryService;
+  }
+
   objectCache(executor: Executor): ObjectCache {
     return this.#caches.get(executor) as ObjectCache;
   }

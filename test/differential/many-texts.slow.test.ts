@@ -144,7 +144,7 @@ describe.each([
     ],
     ['SELECT count(DISTINCT visitor), count(*) FROM $', MERGED],
     [
-      'SELECT count(*), max(size) FROM $ WHERE visitor IN (SELECT visitor FROM $ WHERE size > 0)',
+      'SELECT count(DISTINCT url) FROM $ WHERE visitor IN (SELECT visitor FROM $ WHERE size > 0)',
       MERGED,
     ],
   ])('threads share %s', async (sql, operator) => {

@@ -148,6 +148,21 @@ test('the account can move back while its old copy is kept, and retries are stil
   expect(cells.log()).not.toContain('"level":50');
 });
 
+test('a move neither restarts the FOR of an alert, nor fires an alert again', async () => {
+  const signer = { ...moves, url: cells.url };
+  const history = () => sql('SELECT alert, state, time FROM plant.alert_history ORDER BY 1', signer);
+  await sql("CREATE ALERT plant.firing EVERY 1s AS SELECT 'a' AS device", signer);
+  await sql("CREATE ALERT plant.pending EVERY 1s FOR 1h AS SELECT 'a' AS device", signer);
+  await expect.poll(history, WAIT).toMatch(/^firing,firing,[^,]* pending,pending,[^,]*$/);
+  const before = await history();
+  await moveTo('cell2');
+  // This alert shows that the other cell has evaluated the rules.
+  await sql("CREATE ALERT plant.there EVERY 1s FOR 2s AS SELECT 'a' AS device", signer);
+  await expect.poll(history, WAIT).toContain('there,firing');
+  expect((await history()).split(' there')[0]).toBe(before);
+  await moveTo('cell1');
+});
+
 test('mistakes are refused, and so is a caller without the credentials file', async () => {
   expect((await command('move', moves.id, '--to', 'cell9')).stderr).toContain(
     "has no cell 'cell9'",

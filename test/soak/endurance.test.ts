@@ -7,6 +7,8 @@
  * so it checks the rows, the crashes and the backup, but not the growth of resources.
  */
 
+import { auditAlerts, createLargeWork, loadAndChange } from './endurance/large-work.ts';
+import { startNotificationReceiver } from '../support/servers/notification-receiver.ts';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -39,13 +41,17 @@ test(`${name} endures at least ${DAYS_MIN} days`, {
   const visitor = await Visitor.start(directory, fleet.nowMs);
   onTestFinished(() => visitor.away.kill());
   fleet.neighbours = [visitor.away];
-  const deployment = await start(directory, () => fleet.nowMs, visitor.home);
+  const webhook = await startNotificationReceiver();
+  onTestFinished(() => webhook.stop());
+  const flags = [...visitor.home.flags, '--alert-destinations', `ops=${webhook.url}/hook`];
+  const deployment = await start(directory, () => fleet.nowMs, { ...visitor.home, flags });
   onTestFinished(deployment.dispose);
   onTestFailed(() => {
     for (const server of deployment.servers()) console.log(server.log().slice(-10_000));
   });
   fleet.servers = deployment.servers;
   await fleet.create();
+  await createLargeWork(fleet);
 
   const startMs = performance.now();
   const steady: Vitals[] = [];
@@ -61,6 +67,7 @@ test(`${name} endures at least ${DAYS_MIN} days`, {
       progress < 1 / 3 && day % CRASH_EVERY_DAYS === 0 && crash(),
       day % MOVE_EVERY_DAYS === 2 && visitor.move(),
     ]);
+    await auditAlerts(fleet, webhook);
     const vitals = await takeVitals(deployment, fleet);
     console.log(`${name}: ${JSON.stringify(vitals)}`);
     progress = Math.min((performance.now() - startMs) / DURATION_MS, day / DAYS_MIN);
@@ -87,7 +94,8 @@ test(`${name} endures at least ${DAYS_MIN} days`, {
 });
 
 async function runDay(fleet: Fleet): Promise<void> {
-  for (let round = 0; round < DAY_MS / ROUND_MS; round++) await fleet.round();
+  for (let round = 0; round < DAY_MS / ROUND_MS; round++)
+    await Promise.all([round === 0 && loadAndChange(fleet), fleet.round()]);
   await fleet.audit();
 }
 

@@ -118,6 +118,8 @@ describe('log on JetStream', () => {
     const fresh = await open();
     const traffic = new LogTraffic('new');
     traffic.start(fresh);
+    // The old owner appends until it is refused.
+    await old.more(Infinity);
     await old.stop();
     expect(old.refusal).toBeInstanceOf(StaleWriter);
     await traffic.more(SOME);

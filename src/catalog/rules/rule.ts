@@ -3,7 +3,11 @@
  * expression as a metric. A rule belongs to a database. Only its definition is in the catalog; what
  * is pending or firing is in a table (base/rows/alert-history.ts).
  */
-import type { TableName } from '../catalog.ts';
+
+interface TableName {
+  readonly database: string;
+  readonly table: string;
+}
 
 /** Names with the templates of their values (promql/templates/). */
 export type Templates = readonly (readonly [name: string, template: string])[];

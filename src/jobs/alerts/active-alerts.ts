@@ -3,6 +3,7 @@
  * takes effect here only after it has been written there, and the cache is read again whenever it
  * may be out of date. Loads and changes run one at a time.
  */
+import { ServiceError } from '../../base/errors.ts';
 import { SerialQueue } from '../../base/concurrency/serial-queue.ts';
 import { type Alert, type Evaluation, evaluated, isActive } from './alert.ts';
 import type { AlertHistory } from './alert-history.ts';
@@ -12,6 +13,8 @@ export interface Update extends Evaluation {
   readonly covers: (alert: Alert) => boolean;
   /** Whether it still applies. It is asked after all earlier updates have been written. */
   readonly isCurrent: () => boolean;
+  /** What version() returned before the rule's query began, if there was a query. */
+  readonly basedOn?: number | undefined;
 }
 
 export class ActiveAlerts {
@@ -22,6 +25,8 @@ export class ActiveAlerts {
   /** The time of each rule's latest change. The next one is later, so that their order is clear. */
   #changedMs = new Map<string, number>();
   #isLoaded = false;
+  /** Counts the loads that have found changes of another process. */
+  #version = 0;
 
   /** `onChange` is called with changes that are, or after a failure may be, in the history. */
   constructor(history: AlertHistory, onChange: (changes: readonly Alert[]) => void) {
@@ -39,11 +44,23 @@ export class ActiveAlerts {
     return this.#queue.run(() => this.#load());
   }
 
+  /**
+   * Call this before the query of an evaluation. If changes of another process are found while the
+   * query runs, its result may be older than those, and would undo them. update() then throws a
+   * transient error.
+   */
+  async version(): Promise<number> {
+    if (!this.#isLoaded) await this.#queue.run(async () => (this.#isLoaded ? undefined : await this.#load()));
+    return this.#version;
+  }
+
   /** Resolves when the changes that follow from the evaluation are durable. */
   update(update: Update): Promise<void> {
     return this.#queue.run(async () => {
       if (!this.#isLoaded) await this.#load();
-      const { rule, findings, covers } = update;
+      const { rule, findings, covers, basedOn = this.#version } = update;
+      if (basedOn !== this.#version)
+        throw new ServiceError('ServiceUnavailableException', 'another process has changed its alerts');
       const own = this.#byRule.get(rule) ?? [];
       if (own.length + findings.length === 0 || !update.isCurrent()) return;
       const changedMs = Math.max(update.atMs, (this.#changedMs.get(rule) ?? 0) + 1);
@@ -76,13 +93,16 @@ export class ActiveAlerts {
     // The alerts in memory have newer values than the history.
     const known = new Map([...this.#byRule.values()].flat().map((alert) => [keyOf(alert), alert]));
     const byRule = new Map<string, Alert[]>();
-    for (const stored of await this.#history.active()) {
+    const active = await this.#history.active();
+    for (const stored of active) {
       const own = byRule.get(stored.rule) ?? [];
       own.push(known.get(keyOf(stored)) ?? stored);
       byRule.set(stored.rule, own);
     }
     for (const [rule, ms] of await this.#history.lastChanges())
       this.#changedMs.set(rule, Math.max(ms, this.#changedMs.get(rule) ?? 0));
+    const isSame = active.length === known.size && active.every((each) => known.has(keyOf(each)));
+    if (!isSame) this.#version++;
     this.#byRule = byRule;
     this.#isLoaded = true;
   }

@@ -46,6 +46,9 @@ export interface Evaluation extends Pick<RuleEntry, 'forMs' | 'keepFiringMs'> {
   readonly destinations: readonly string[];
 }
 
+/** The timing with which an alert fires and is resolved without any delay. */
+export const AT_ONCE = { forMs: 0, keepFiringMs: 0 };
+
 export function fingerprintOf(labels: Labels): string {
   return createHash('sha256').update(labelsJson(labels)).digest('hex').slice(0, 16);
 }

@@ -10,7 +10,7 @@ import type { DatabaseEntry, RuleEntry } from '../../catalog/api.ts';
 import { backoffDelayMs } from '../../host/backoff.ts';
 import { destinationsFor } from '../../host/config/notification-config.ts';
 import { ActiveAlerts } from './active-alerts.ts';
-import type { Alert } from './alert.ts';
+import { type Alert, AT_ONCE } from './alert.ts';
 import { AlertHistory } from './alert-history.ts';
 import { AlertSender } from './alert-sender.ts';
 import type { DatabaseName, RuleDeps } from './rule-deps.ts';
@@ -187,7 +187,7 @@ export class DatabaseRules {
         !this.#end.signal.aborted && this.#definedRules()?.get(rule)?.isPaused !== false;
       if (!isCurrent()) continue;
       const atMs = Math.floor(this.#deps.clock.nowMs());
-      const nothing = { findings: [], atMs, forMs: 0, keepFiringMs: 0, destinations: [] };
+      const nothing = { ...AT_ONCE, findings: [], atMs, destinations: [] };
       await this.alerts.update({ ...nothing, rule, covers: () => true, isCurrent });
     }
   }

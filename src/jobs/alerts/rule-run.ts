@@ -9,8 +9,8 @@ import { RULE_EVALUATION_MS_MAX } from '../../base/limits/alerts.ts';
 import { ALERT_HISTORY } from '../../base/rows/alert-history.ts';
 import type { RuleEntry } from '../../catalog/api.ts';
 import { destinationsFor } from '../../host/config/notification-config.ts';
-import type { ActiveAlerts } from './active-alerts.ts';
-import { type Alert, BEHIND, FAILING, type Finding, isAboutRule } from './alert.ts';
+import type { ActiveAlerts, Update } from './active-alerts.ts';
+import { type Alert, AT_ONCE, BEHIND, FAILING, isAboutRule } from './alert.ts';
 import { findingAbout, findingsOf } from './findings.ts';
 import { type RecordedSeries, record } from './recording.ts';
 import type { DatabaseName, RuleDeps } from './rule-deps.ts';
@@ -118,16 +118,17 @@ export class RuleRun {
     const account = catalog.forAccount(accountId);
     const reader = { caller, catalog: account, queries, clock, ingest, signal: () => signal };
     const { promql, kind } = rule;
-    const isRecording = kind === 'recording' && promql !== undefined;
-    if (isRecording)
-      this.#recorded = await record(
-        { ...rule, promql },
-        { atMs, previous: this.#recorded },
-        reader,
-      );
-    // An alert that has been replaced by a recording rule has no findings, and so is resolved.
-    const { findings = [], problem } = isRecording ? {} : await findingsOf(rule, atMs, reader);
-    await this.#update(rule, { ...rule, findings, atMs }, (alert) => !isAboutRule(alert));
+    const covers = (alert: Alert) => !isAboutRule(alert);
+    if (kind === 'recording' && promql !== undefined) {
+      this.#recorded = await record({ ...rule, promql }, { atMs, previous: this.#recorded }, reader);
+      // This resolves the alerts of a rule that it has replaced.
+      await this.#update(rule, { ...AT_ONCE, findings: [], atMs, covers });
+      return undefined;
+    }
+    const basedOn = await this.#options.alerts.version();
+    const { findings, problem } = await findingsOf(rule, atMs, reader);
+    const { forMs, keepFiringMs } = rule;
+    await this.#update(rule, { findings, atMs, forMs, keepFiringMs, covers, basedOn });
     return problem;
   }
 
@@ -135,40 +136,22 @@ export class RuleRun {
   async #report(rule: RuleEntry, fingerprint: typeof FAILING | typeof BEHIND, summary?: string) {
     const findings = summary === undefined ? [] : [findingAbout(rule, fingerprint, summary)];
     const atMs = Math.floor(this.#deps.clock.nowMs());
-    const evaluation = { findings, atMs, forMs: 0, keepFiringMs: 0 };
+    const covers = (alert: Alert) => alert.fingerprint === fingerprint;
     try {
-      await this.#update(rule, evaluation, (alert) => alert.fingerprint === fingerprint);
+      await this.#update(rule, { ...AT_ONCE, findings, atMs, covers });
     } catch (error) {
       this.failure ??= `its state cannot be recorded: ${(error as Error).message}`;
     }
   }
 
-  #update(
-    rule: RuleEntry,
-    {
-      findings,
-      atMs,
-      forMs,
-      keepFiringMs,
-    }: { findings: readonly Finding[]; atMs: number } & Pick<RuleEntry, 'forMs' | 'keepFiringMs'>,
-    covers: (alert: Alert) => boolean,
-  ): Promise<void> {
+  #update(rule: RuleEntry, update: Omit<Update, 'rule' | 'destinations' | 'isCurrent'>): Promise<void> {
     const { accountId, database, alerts, signal } = this.#options;
     const isCurrent = () =>
       !signal.aborted &&
       this.#deps.catalog.forAccount(accountId).findDatabase(database)?.rules?.get(rule.name) ===
         rule;
     const destinations = this.#destinationsOf(rule);
-    return alerts.update({
-      rule: rule.name,
-      findings,
-      atMs,
-      forMs,
-      keepFiringMs,
-      destinations,
-      covers,
-      isCurrent,
-    });
+    return alerts.update({ ...update, rule: rule.name, destinations, isCurrent });
   }
 
   /** If one of the rule's own destinations has been removed, all others take its place. */

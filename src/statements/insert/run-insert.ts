@@ -96,8 +96,17 @@ async function appendToNewTable(
   return rows;
 }
 
+/** Returns what a successful INSERT has done that its sender may not expect. */
+export function warningOn(insertion: Insertion, equalRows: number): string | undefined {
+  const names = insertion.columns.map(({ name }) => name).join(', ');
+  const guess =
+    insertion.isGuessed &&
+    `The values do not fit the order of the table's columns, and were taken for (${names}). Name the columns after the table.`;
+  return [guess, equalRowsWarning(insertion, equalRows)].filter(Boolean).join(' ') || undefined;
+}
+
 /** Returns undefined unless a statement that says nothing about conflicts has left out rows. */
-export function equalRowsWarning({ onConflict }: Insertion, count: number): string | undefined {
+function equalRowsWarning({ onConflict }: Insertion, count: number): string | undefined {
   if (count === 0 || onConflict !== undefined) return undefined;
   const what =
     count === 1

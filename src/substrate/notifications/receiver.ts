@@ -1,6 +1,6 @@
 /**
- * A destination for notifications of scheduled queries and alerts: an SNS topic (sns-receiver.ts) or a webhook
- * (webhook-receiver.ts).
+ * A destination for notifications of scheduled queries and alerts: an SNS topic (sns-receiver.ts)
+ * or a webhook (webhook-receiver.ts).
  *
  * Each send() is a single attempt. The caller is responsible for retries.
  */

@@ -91,7 +91,7 @@ test('a test suite', () => {
     console.log((await client.send(new aws.ListDatabasesCommand({}))).Databases);`;
   writeFileSync(
     join(directory.path, 'suite.mjs'),
-    `${blockUnder('Embed it in a test suite')}\n${more}`,
+    `${blockUnder('Test against it')}\n${more}`,
   );
   expect(run(`"${process.execPath}" suite.mjs`)).toBe('[]\n');
 });

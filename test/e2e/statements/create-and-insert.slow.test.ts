@@ -9,7 +9,7 @@ import { PrepareQueryCommand, QueryCommand } from '@aws-sdk/client-timestream-qu
 import { DescribeTableCommand } from '@aws-sdk/client-timestream-write';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { trinoCall, trinoHeaders } from '../../support/clients/trino-call.ts';
-import { clientsOf, startTessera, type Tessera } from '../../support/servers/tessera.ts';
+import { clientsOf, runCommand, startTessera, type Tessera } from '../../support/servers/tessera.ts';
 import { rowsOf } from '../../support/sql/rows.ts';
 
 const DONE = [['true']];
@@ -442,4 +442,24 @@ test('Trino clients get update types and counts', async () => {
     ['TRUNCATE TABLE typed_copy', 'NOT_SUPPORTED'],
   ] as const;
   for (const [sql, outcome] of expected) expect(await update(sql), sql).toBe(outcome);
+});
+
+test('INSERT warns when it guesses the order of its columns, and MERGE does not guess', async () => {
+  await rows('CREATE TABLE plant.guessed (time timestamp, v double, host varchar)');
+  const stderrOf = async (sql: string) => {
+    const { code, stderr } = await runCommand(['query', sql, '--data', server.dataDir]);
+    expect(code, stderr).toBe(0);
+    return stderr;
+  };
+  expect(await stderrOf(`INSERT INTO plant.guessed VALUES (${T1}, 1.5, 'a')`)).not.toContain('warning');
+  expect(await stderrOf(`INSERT INTO plant.guessed VALUES ('b', ${T1}, 2.5)`)).toContain(
+    "warning: The values do not fit the order of the table's columns, and were taken for (host, time, v).",
+  );
+  expect(await rows('SELECT host, v FROM plant.guessed ORDER BY 1')).toEqual([
+    ['a', '1.5'],
+    ['b', '2.5'],
+  ]);
+  const merge = `MERGE INTO plant.guessed t USING (VALUES (${T2}, 'c')) AS s (time, host)
+    ON t.time = s.time AND t.host = s.host WHEN NOT MATCHED THEN INSERT VALUES (s.host, s.time, 1e0)`;
+  expect((await errorOf(merge)).message).toContain('name the columns after INSERT');
 });

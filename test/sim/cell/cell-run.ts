@@ -8,6 +8,7 @@
  * Each client knows what it may expect of a response, and reports a violation when it gets
  * something else. When the faults have ended, every member serves again within RECOVERY_MS_MAX.
  */
+import { AlertWatcher } from './alert-watcher.ts';
 import './at-once.ts';
 import type { Random } from '../../../src/host/random.ts';
 import { LogTrimmed } from '../../../src/substrate/wal/api.ts';
@@ -64,6 +65,8 @@ export interface CellReport {
   readonly markerChanges: number;
   readonly insertedRows: number;
   readonly imports: ImportedTable['counts'] | undefined;
+  /** The alerts that have fired. */
+  readonly alerts: number;
   /** MERGE statements that were acknowledged. */
   readonly merges: number;
   readonly repairs: number;
@@ -87,6 +90,8 @@ export interface CellRunOptions {
   readonly inserts?: boolean | undefined;
   /** Whether a client imports a file that grows and is corrected. */
   readonly imports?: boolean | undefined;
+  /** Whether an alert watches sensors that become too warm. */
+  readonly alerts?: boolean | undefined;
   /** Whether a client uses MERGE, and sub-queries in UPDATE and DELETE. */
   readonly merges?: boolean | undefined;
   /** Whether agents send late rows for several tiles at once. */
@@ -103,7 +108,10 @@ export async function runCell(options: CellRunOptions): Promise<CellReport> {
   const ground = await newGround({
     ...options,
     log: (member, level, what, text) => run?.onLog({ member, level, what, text }),
-    notify: (member, notification) => run?.schedule.hear(member, notification),
+    notify(member, notification) {
+      run?.schedule.hear(member, notification);
+      run?.alerts?.hear(notification);
+    },
   });
   try {
     run = new CellRun(ground, options);
@@ -122,6 +130,7 @@ interface LogLine {
 
 class CellRun {
   readonly schedule: ScheduleWatcher;
+  readonly alerts: AlertWatcher | undefined;
   readonly #options: CellRunOptions;
   readonly #ground: CellGround;
   readonly #random: Random;
@@ -158,6 +167,7 @@ class CellRun {
     this.#archived = options.bug === undefined ? new ArchivedTable(sdk) : undefined;
     this.#inserted = options.inserts ? new InsertedTable(sdk) : undefined;
     this.#imported = options.imports ? new ImportedTable(sdk) : undefined;
+    this.alerts = options.alerts ? new AlertWatcher(sdk) : undefined;
     this.#merged = options.merges ? new MergedTable(sdk) : undefined;
     this.#marked = options.inserts ? new MarkedTable(sdk) : undefined;
     this.#repaired = options.inserts ? new RepairedTable(sdk) : undefined;
@@ -187,6 +197,7 @@ class CellRun {
       this.#repaired,
       this.#marked,
       this.#late,
+      this.alerts,
     ].filter((client) => client !== undefined);
   }
 
@@ -247,6 +258,7 @@ class CellRun {
       markerChanges: this.#marked?.changes ?? 0,
       insertedRows: this.#inserted?.rowsCompared ?? 0,
       imports: this.#imported?.counts,
+      alerts: this.alerts?.fired ?? 0,
       merges: this.#merged?.moves.acknowledged ?? 0,
       repairs: this.#repaired?.repairs ?? 0,
       lateRequests: this.#late?.requests ?? 0,
@@ -275,6 +287,7 @@ class CellRun {
     if (this.#late) await this.#within(this.#late.check());
     if (this.#concurrent)
       await this.#ground.time.until(this.#concurrent.check(cell), 4 * RECOVERY_MS_MAX);
+    if (this.alerts) await this.#ground.time.until(this.alerts.check(), 4 * RECOVERY_MS_MAX);
     // A scheduled run that has failed is retried after half a minute, and the next ones follow it.
     await this.#ground.time.until(this.schedule.check(), 2 * RECOVERY_MS_MAX);
     this.#check();
@@ -349,6 +362,7 @@ class CellRun {
       ...(this.#marked ? [() => this.#marked!.act()] : []),
       ...(repaired ? [() => repaired.act()] : []),
       ...(this.#late ? [() => this.#late!.act()] : []),
+      ...(this.alerts ? [() => this.alerts!.act()] : []),
       ...(this.#concurrent ? [() => this.#concurrent!.act()] : []),
     ];
     for (const act of acts) {

@@ -69,8 +69,8 @@ for (let seed = first; seed < first + runs; seed++) {
     const scales = bug === undefined && seed % 4 !== 0;
     const writesLate = bug === undefined || bug === 'late-hold';
     const faults = options.fault;
-    const imports = bug === undefined;
-    const report = await runCell({ seed, steps, bug, faults, scales, writesLate, imports, trace });
+    const [imports, alerts] = [bug === undefined, bug === undefined && seed % 2 === 0];
+    const report = await runCell({ seed, steps, bug, faults, scales, writesLate, imports, alerts, trace });
     const seconds = ((process.cpuUsage().user / 1000 - startMs) / 1000).toFixed(1);
     write(`seed ${seed}: no violation, in ${seconds} s of CPU time`);
     write(textOf(report));

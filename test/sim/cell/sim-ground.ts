@@ -31,7 +31,7 @@ const MB = 1024 * 1024;
 export interface CellEars {
   /** Called with everything that members log, and with unexpected errors. */
   readonly log: (member: string, level: string, what: unknown, text?: string) => void;
-  /** Called with the notifications of scheduled queries. */
+  /** Called with the notifications of scheduled queries and alerts. */
   readonly notify: (member: string, notification: Notification) => void;
 }
 

@@ -125,6 +125,7 @@ function configOf({ ground, name, zone }: MemberContext, role: MemberRole | 'wor
     's3-access-key': DUMMY_KEY.accessKeyId,
     's3-secret-key': DUMMY_KEY.secretAccessKey,
     backup: 's3://backup/cell',
+    'alert-destinations': `ops=http://${UNUSED_ADDRESS}`,
     'backup-keep': '30d',
     'memory-store-limit': '64M',
     'object-cache-limit': '1M',

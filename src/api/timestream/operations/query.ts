@@ -57,7 +57,7 @@ export function query({ queries }: Needs<'queries'>): Handler {
     });
     return queryResponse(page, {
       RowEncoding: forwarded?.RowEncoding,
-      Warning: forwarded?.RowEncoding && page.warning,
+      Warning: page.warning,
       QueryInsightsResponse: page.insights && renderQueryInsights(page.insights, context),
     });
   };

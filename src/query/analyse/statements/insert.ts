@@ -35,6 +35,8 @@ export interface Insertion {
   /** Whether the new rows are computed from those that they replace. */
   readonly readsStored?: boolean;
   readonly merge?: Merging;
+  /** Whether the order of the columns has been guessed from the types of the values. */
+  readonly isGuessed?: boolean;
   readonly returnsId: boolean;
 }
 
@@ -77,8 +79,8 @@ export function analyseInsert<Query extends Source>(
   const stored = tableColumnsOf(schema);
   const { names, query } = sourceOf(statement, analyseQuery);
   const { at, returnsId, onConflict } = statement;
-  const columns = insertedColumns({ columns: names, at }, query, stored, schema);
-  const insertion = { table: schema.ref, columns, returnsId };
+  const { columns, isGuessed } = insertedColumns({ columns: names, at }, query, stored, schema);
+  const insertion = { table: schema.ref, columns, isGuessed, returnsId };
   const rows = converted(query, columns, analysis, at);
   if (onConflict === undefined) return { kind: 'insert', insertion, query: rows };
   checkConflictKey(onConflict, schema);
@@ -109,16 +111,17 @@ export function insertedColumns(
   query: Proposed,
   stored: readonly TableColumn[],
   { declaredNames }: TableSchema,
-): readonly TableColumn[] {
-  const columns =
-    names?.map((name) => listedColumn(name, stored)) ??
-    impliedColumns(query, stored, declaredNames?.());
+): Required<Pick<Insertion, 'columns' | 'isGuessed'>> {
+  const declared = declaredNames?.()?.flatMap((name) => columnNamed(name, stored) ?? []);
+  const named = names?.map((name) => listedColumn(name, stored)) ?? namedColumns(query, stored);
+  const columns = named ?? positionalColumns(query, stored, declared);
   if (columns.length !== query.columns.length) {
     const counts = `${columns.length} columns (${namesOf(columns)}), but the query has`;
     throw analysisError(at, `INSERT expects ${counts} ${query.columns.length}`);
   }
   checkColumns(columns, stored, at);
-  return columns;
+  const stated = (declared ?? stored).filter((column) => columns.includes(column));
+  return { columns, isGuessed: named === undefined && namesOf(stated) !== namesOf(columns) };
 }
 
 export function analyseCreateTableAs<Query extends Source>(
@@ -195,15 +198,19 @@ function listedColumn({ name, at }: ast.Identifier, stored: readonly TableColumn
   throw analysisError(at, `Column '${name}' does not exist: add it with ALTER TABLE … ADD COLUMN`);
 }
 
-function impliedColumns(
+/** Returns undefined unless the table has the names of all columns of the query. */
+function namedColumns(query: Proposed, stored: readonly TableColumn[]) {
+  const named = query.columns.flatMap(({ name }) => columnNamed(name, stored) ?? []);
+  return named.length === query.columns.length ? named : undefined;
+}
+
+/** `declared` has the order of CREATE TABLE, if the table was created that way. */
+function positionalColumns(
   query: Proposed,
   stored: readonly TableColumn[],
-  declaredNames: readonly string[] | undefined,
+  declared: readonly TableColumn[] | undefined,
 ): readonly TableColumn[] {
-  const named = query.columns.flatMap(({ name }) => columnNamed(name, stored) ?? []);
-  if (named.length === query.columns.length) return named;
   const described = inDescribedOrder(query, stored);
-  const declared = declaredNames?.flatMap((name) => columnNamed(name, stored) ?? []);
   if (declared === undefined) return described;
   const fits = (columns: readonly TableColumn[]): boolean =>
     columns.length === query.columns.length &&

@@ -197,7 +197,9 @@ function insertedValues(clause: ast.MergeInsert, env: Environment, target: Targe
   const values = nodes.filter(isKept).map((node) => analysed(node, env));
   const proposed = { columns: values.map(({ type }) => ({ name: '', type })) };
   const listed = { columns: names?.filter(isKept), at };
-  const columns = insertedColumns(listed, proposed, target.columns, target.schema);
+  const { columns, isGuessed } = insertedColumns(listed, proposed, target.columns, target.schema);
+  if (isGuessed)
+    throw analysisError(at, "The values do not fit the order of the table's columns: name the columns after INSERT");
   return new Map(
     columns.map((column, index) => {
       if (!target.columns.includes(column))
