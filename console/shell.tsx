@@ -12,6 +12,7 @@ import { SignIn } from './sign-in.tsx';
 import { nextTheme, theme } from './theme.ts';
 
 const ImportDialog = later(async () => (await import('./import/import.tsx')).ImportDialog);
+const Alerts = later(async () => (await import('./alerts/alerts.tsx')).Alerts);
 const Dashboards = later(async () => (await import('./dashboards/dashboards.tsx')).Dashboards);
 const Details = later(async () => (await import('./details/details.tsx')).Details);
 const Manage = later(async () => (await import('./manage/manage.tsx')).Manage);
@@ -21,6 +22,7 @@ const Tiles = later(async () => (await import('./tiles/tiles.tsx')).Tiles);
 const MENU = [
   { name: 'query', label: 'Query', page: Workspace },
   { name: 'dashboards', label: 'Dashboards', page: Dashboards },
+  { name: 'alerts', label: 'Alerts', page: Alerts },
   { name: 'now', label: 'Now', page: Now },
   { name: 'tables', label: 'Tables', page: Manage },
 ] as const;

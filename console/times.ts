@@ -29,6 +29,11 @@ export function dateTimeText(ms: number): string {
   return new Date(ms - behindMs).toISOString().slice(0, 23).replace('T', ' ');
 }
 
+/** Formats a timestamp as `2026-01-31 09:30:15`. */
+export function secondText(ms: number): string {
+  return dateTimeText(ms).slice(0, 19);
+}
+
 /** Formats a timestamp as `2026-01-31 09:30`. */
 export function minuteText(ms: number): string {
   return dateTimeText(ms).slice(0, 16);
@@ -53,7 +58,7 @@ export function serverMs(text: string): number {
 export function serverTimeText(text: string): string {
   const ms = serverMs(text);
   if (zone.value === 'utc' || Number.isNaN(ms)) return text;
-  return dateTimeText(ms).slice(0, 19) + text.slice(19);
+  return secondText(ms) + text.slice(19);
 }
 
 /**
