@@ -107,6 +107,17 @@ export function rowSource(
   };
 }
 
+/** Returns the conditions that the WHERE clause joins with AND, each with its text. */
+export function conditionsOf(
+  query: TableQuery,
+): readonly { readonly condition: Expression; readonly text: string }[] {
+  const split = (each: Expression): readonly Expression[] =>
+    each.kind === 'logical' && each.operator === 'and' ? each.operands.flatMap(split) : [each];
+  const conditions = query.select.where ? split(query.select.where) : [];
+  const offset = afterWhere(query);
+  return conditions.map((condition) => ({ condition, text: written(query, condition, offset) }));
+}
+
 /** What a result column selects: an expression, or the name of a column that `*` stands for. */
 type Item = Expression | string;
 

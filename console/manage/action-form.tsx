@@ -6,7 +6,7 @@ import { useComputed, useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import { ErrorMessage } from '../error-message.tsx';
-import { queryTexts } from '../server/query.ts';
+import { queryTexts, type Texts } from '../server/query.ts';
 import { call, callUnlessThere } from '../server/request.ts';
 import { cliText } from './cli-text.ts';
 
@@ -17,6 +17,8 @@ export interface Action {
   /** The label of the submit button. */
   readonly verb: string;
   readonly isDangerous?: boolean;
+  /** Whether the fields need a wide dialog. The command is then collapsed to leave room for them. */
+  readonly isWide?: boolean;
   readonly fields?: ComponentChildren;
   /** An operation that first creates a required resource, unless it already exists. */
   readonly before?: Pick<Action, 'operation' | 'input'>;
@@ -26,6 +28,8 @@ export interface Action {
   readonly notice?: (fields: (name: string) => string) => Notice;
   /** Builds the operation's input. `fields` returns the value of a form field by name. */
   readonly input: (fields: (name: string) => string) => object;
+  /** Receives the result of a statement that has succeeded. */
+  readonly onRows?: (rows: Texts) => void;
 }
 
 interface Notice {
@@ -54,7 +58,7 @@ function Form({ action, close, choose }: ActionFormProps & { choose: (next: Acti
   const notice = useSignal<Notice | undefined>(undefined);
   const errorText = useSignal('');
   const isBusy = useSignal(false);
-  const { service, operation, title, verb, isDangerous, before, alternative } = action;
+  const { service, operation, title, verb, isDangerous, isWide, before, alternative } = action;
   const command = useComputed(() => {
     const own = cliText(service, operation, input.value);
     return before ? `${cliText('write', before.operation, needed.value)}\n${own}` : own;
@@ -76,7 +80,7 @@ function Form({ action, close, choose }: ActionFormProps & { choose: (next: Acti
     isBusy.value = true;
     try {
       if (before) await callUnlessThere(before.operation, needed.value);
-      await perform(operation, input.value);
+      await perform(action, input.value);
       close(true);
     } catch (error) {
       errorText.value = (error as Error).message;
@@ -84,12 +88,17 @@ function Form({ action, close, choose }: ActionFormProps & { choose: (next: Acti
     }
   };
   return (
-    <dialog ref={dialog} class="action" aria-label={title} onClose={() => close(false)}>
+    <dialog
+      ref={dialog}
+      class={isWide ? 'action wide' : 'action'}
+      aria-label={title}
+      onClose={() => close(false)}
+    >
       <form ref={form} onInput={read} onSubmit={submit}>
         <h2>{title}</h2>
         {action.fields}
         {notice.value && <NoticeText {...notice.value} />}
-        <details open>
+        <details open={!isWide}>
           <summary>Equivalent AWS CLI command</summary>
           <pre>{command.value}</pre>
         </details>
@@ -113,8 +122,13 @@ function Form({ action, close, choose }: ActionFormProps & { choose: (next: Acti
 }
 
 /** A statement has succeeded only when its last page has arrived. */
-function perform(operation: string, input: { readonly QueryString?: string }): Promise<unknown> {
-  return operation === 'Query' ? queryTexts(input.QueryString ?? '') : call(operation, input);
+async function perform(
+  { operation, onRows }: Action,
+  input: { readonly QueryString?: string },
+): Promise<void> {
+  if (operation !== 'Query') return await call(operation, input);
+  const rows = await queryTexts(input.QueryString ?? '');
+  onRows?.(rows);
 }
 
 function NoticeText({ notice, isWarning }: Notice) {
@@ -131,11 +145,13 @@ interface FieldProps {
   readonly value?: string | number;
   /** The minimum value. Setting it makes the field numeric. */
   readonly min?: number;
+  /** A regular expression that the whole value must match. */
+  readonly pattern?: string;
   readonly hint?: string;
   readonly isOptional?: boolean;
 }
 
-export function Field({ name, label, value, min, hint, isOptional }: FieldProps) {
+export function Field({ name, label, value, min, pattern, hint, isOptional }: FieldProps) {
   return (
     <label>
       {label}
@@ -143,6 +159,7 @@ export function Field({ name, label, value, min, hint, isOptional }: FieldProps)
         name={name}
         value={value ?? ''}
         {...(min === undefined ? {} : ({ type: 'number', min } as const))}
+        pattern={pattern}
         required={!isOptional}
         spellcheck={false}
         autocomplete="off"

@@ -188,14 +188,15 @@ function valuesOf({ how, measure, every }: Built, shape: TableShape): readonly s
     const band = hasBand ? [bound('min', BAND.low), bound('max', BAND.high)] : [];
     return [`${main} AS ${quotedName(name)}`, ...band].join(', ');
   };
-  if (valueColumns.length > 0) {
-    const values = valueColumns.map((name) => `CAST(${name} AS double)`);
-    const [only = ''] = valueColumns;
-    const value = values.length > 1 ? `coalesce(${values.join(', ')})` : only;
-    return [aggregates(value, measure ?? 'value')];
-  }
+  if (valueColumns.length > 0) return [aggregates(singleValueOf(shape), measure ?? 'value')];
   const chosen = measure === undefined ? measures.slice(0, MEASURES_MAX) : [measure];
   return chosen.map((name) => aggregates(quotedName(name), name));
+}
+
+/** Returns the expression for the value of a row in a single-measure table, whatever its type. */
+export function singleValueOf({ valueColumns }: TableShape): string {
+  const values = valueColumns.map((name) => `CAST(${name} AS double)`);
+  return values.length > 1 ? `coalesce(${values.join(', ')})` : (valueColumns[0] ?? '');
 }
 
 export function textOf(value: string): string {

@@ -228,14 +228,21 @@ function isDeletable({ text, expanded }: Run): boolean {
   return !tablesIn(expanded.sql).some(({ database, table }) => viewKindOf(database, table));
 }
 
-/** Actions on a result: pin it to a dashboard, or schedule its query. */
+/** Actions on a result: pin it to a dashboard, schedule its query, or create an alert from it. */
 function Uses({ run }: { run: Run }) {
-  const form = useSignal<Action | undefined>(undefined);
+  /** The open form, and the page that lists what it creates. */
+  const form = useSignal<{ readonly action: Action; readonly page: string } | undefined>(undefined);
   if (!isQuery(run.text)) return null;
   const isOpen = popup.value === 'pin';
   const schedule = async () => {
     const actions = await loadPart(() => import('../manage/view-actions.tsx'));
-    form.value = await actions?.scheduleOf(run.text, run.expanded.values, run.rows.columns);
+    const action = await actions?.scheduleOf(run.text, run.expanded.values, run.rows.columns);
+    form.value = action && { action, page: 'tables' };
+  };
+  const alert = async () => {
+    const actions = await loadPart(() => import('../alerts/alert-action.tsx'));
+    const action = await actions?.alertOf(run);
+    form.value = action && { action, page: 'alerts' };
   };
   return (
     <div class="uses">
@@ -256,14 +263,21 @@ function Uses({ run }: { run: Run }) {
       >
         Schedule
       </button>
+      <button
+        type="button"
+        class="quiet"
+        title="Get a message when a value passes a limit, or data stops arriving"
+        onClick={alert}
+      >
+        Alert
+      </button>
       {isOpen && <Pin run={run} />}
       {form.value && (
         <ActionForm
-          action={form.value}
+          action={form.value.action}
           close={(isDone) => {
+            if (isDone && form.value) location.hash = form.value.page;
             form.value = undefined;
-            // That page lists the new view or scheduled query.
-            if (isDone) location.hash = 'tables';
           }}
         />
       )}

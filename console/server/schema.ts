@@ -69,6 +69,11 @@ WHERE schema_name = ${name}`;
   return known?.get(table);
 }
 
+/** Whether the database's views have been fetched, so that viewKindOf() can be relied on. */
+export function areViewsKnown(database: string): boolean {
+  return views.has(database);
+}
+
 /** Returns the first cached table, if any. */
 export function firstTable(): { readonly database: string; readonly table: string } | undefined {
   void schemaVersion.value;
