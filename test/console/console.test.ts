@@ -420,7 +420,7 @@ describe('the console', () => {
       const scrollers = `[...document.querySelectorAll('main, main *')].filter(
       (one) => one.scrollWidth > one.clientWidth && /auto|scroll/.test(getComputedStyle(one).overflowX),
     ).map((one) => one.outerHTML)`;
-      for (const name of ['Dashboards', 'Now', 'Tiles', 'Tables']) {
+      for (const name of ['Dashboards', 'Alerts', 'Now', 'Tiles', 'Tables']) {
         if (name === 'Tiles') await page.goto(`${server().url}/console#tiles`);
         else await page.getByRole('link', { name }).click();
         await page.getByRole('heading', { name, exact: true }).waitFor();
