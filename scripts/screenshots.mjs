@@ -16,6 +16,17 @@ const program = join(root, 'bin', 'tessera.cjs');
 const images = join(root, 'docs', 'images');
 mkdirSync(images, { recursive: true });
 
+/** One alert that fires at once for the busiest regions, and one that stays pending. */
+const ALERTS = [
+  ['high_cpu EVERY 1m', 'critical', 'cpu_utilization'],
+  ['high_memory EVERY 1m FOR 1h', 'warning', 'memory_utilization'],
+].map(
+  ([head, severity, measure]) => `CREATE ALERT sampleDB.${head}
+    WITH (severity = '${severity}', message = '${measure} has reached {{ .peak }}%')
+    AS SELECT region, round(max(measure_value::double)) AS peak FROM sampleDB.DevOps
+    WHERE measure_name = '${measure}' AND time > ago(1h) GROUP BY 1 ORDER BY 2 DESC LIMIT 2`,
+);
+
 const server = spawn(process.execPath, [
   program,
   'serve',
@@ -35,6 +46,7 @@ const url = await new Promise((resolve) => {
 });
 try {
   run([program, 'demo', '--endpoint', url, '--hours', '3']);
+  for (const statement of ALERTS) run([program, 'query', '--endpoint', url, statement]);
   const browser = await chromium.launch({
     executablePath: '/usr/bin/chromium-headless-shell',
     args: ['--no-sandbox'],
@@ -61,7 +73,7 @@ async function takeAll(browser, colorScheme) {
   await page.getByRole('button', { name: 'Explain' }).click();
   await page.locator('.plan').waitFor();
   await take('plan');
-  for (const name of ['Now', 'Tables', 'Tiles']) {
+  for (const name of ['Alerts', 'Now', 'Tables', 'Tiles']) {
     if (name === 'Tiles') await page.getByRole('link', { name: 'DevOps', exact: true }).click();
     await page.getByRole('link', { name, exact: true }).click();
     // The small charts of the page need some readings.
