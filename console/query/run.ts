@@ -24,6 +24,7 @@ export class Run {
   /** Changes when there is something new to render. */
   readonly version = signal(0);
   error: Error | undefined;
+  warning: string | undefined;
   /** Reset by run(), because a statement first waits for the preceding ones. */
   startedMs = Date.now();
   endedMs: number | undefined;
@@ -59,6 +60,7 @@ export class Run {
     let drawnMs = 0;
     for await (const page of queryPages(this.expanded.sql, this.#stopping.signal)) {
       this.rows.append(page);
+      this.warning ??= page.Warning;
       if (this.rows.length >= ROWS_MAX && page.NextToken !== undefined) {
         this.state.value = 'full';
         return;

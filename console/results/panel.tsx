@@ -104,6 +104,11 @@ function Result({ run }: { run: Run }) {
         )}
       </div>
       {state === 'failed' && <Failure run={run} />}
+      {run.warning !== undefined && (
+        <p class="error" role="alert">
+          {run.warning}
+        </p>
+      )}
       {now === 'plan' && !isRunning && <Plan run={run} />}
       {lines !== undefined && (now === 'both' || now === 'chart') && (
         <Chart

@@ -28,6 +28,8 @@ export interface QueryPage {
   readonly ColumnInfo: readonly ColumnInfo[];
   readonly Rows: readonly { readonly Data: readonly Datum[] }[];
   readonly NextToken?: string;
+  /** Present if the statement has succeeded, but may not have done what was meant. */
+  readonly Warning?: string;
 }
 
 /** Yields the pages of a result. Aborting `signal` also cancels the query on the server. */

@@ -1,7 +1,7 @@
 /** Prometheus's rule files, compared with promtool, and alerts in a real Alertmanager. */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { stringify } from 'yaml';
@@ -188,7 +188,8 @@ test("Prometheus's API lists the groups with their rules in order", async () => 
     ['disks', RULES, 60, 2],
     ['node', RULES, 60, 10],
   ]);
-  const [node]: [Listed] = (await call('rules', { type: 'alert', 'rule_group[]': 'node' })).data.groups;
+  const [node]: [Listed] = (await call('rules', { type: 'alert', 'rule_group[]': 'node' })).data
+    .groups;
   expect(node.rules.map(({ name }) => name)).toEqual([
     'InstanceDown',
     'JobMissing',
@@ -312,7 +313,11 @@ describe('tessera import prometheus-rules', () => {
     const other = save('other.yml', fileOf(a));
     expect(await verdict(other, '--prune')).toContain(`${file} has defined a rule of this name`);
     expect(await names('again')).toEqual(['g/A', 'g/B']);
-    expect(await verdict(other, '--replace', '--prune')).toContain('Rules: 1 replaced, 1 dropped.');
+    expect(await verdict(other, '--replace', '--prune')).toContain('Rules: 1 replaced.');
+    expect(await verdict(file, '--replace')).toContain('Rules: 1 replaced.');
+    mkdirSync(join(clocked.server.dataDir, 'moved'));
+    const moved = save('moved/own.yml', fileOf(a));
+    expect(await verdict(moved, '--replace', '--prune')).toContain('Rules: 1 replaced, 1 dropped.');
     expect(await names('again')).toEqual(['g/A']);
   });
 

@@ -40,6 +40,17 @@ test('an error is shown at the failed statement, and a button jumps to it', asyn
   await page.locator('.cm-content').getByText('AND site = pump OR pupm').waitFor();
 });
 
+test('a warning is shown with the result', async () => {
+  const page = await open();
+  await run(
+    page,
+    `CREATE TABLE plant.guessed (time timestamp, v double, host varchar);
+     INSERT INTO plant.guessed VALUES ('a', now(), 2.5)`,
+  );
+  const warning = await page.getByRole('alert').textContent();
+  expect(warning).toContain('were taken for (host, time, v)');
+});
+
 test('Enter after a complete word inserts a newline, and a result closes the completions', async () => {
   const page = await open();
   await writeSql(page, 'SELECT time FROM plant.pumps ORDER BY ');

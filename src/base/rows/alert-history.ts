@@ -48,8 +48,8 @@ export function createHistorySql(database: string): string {
 
 /**
  * Returns the query for the alerts that are pending or firing. An alert counts as firing until a
- * later row resolves it, whatever else has been recorded since. Without a database, the query has
- * the same columns and no rows.
+ * later row resolves it, because during a failover a second process may record it as pending again.
+ * Without a database, the query has the same columns and no rows.
  */
 export function activeAlertsSql(database: string | undefined): string {
   const measures = Object.keys(HISTORY_MEASURES);

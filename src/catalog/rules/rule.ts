@@ -32,7 +32,10 @@ export interface RuleDefinition {
   readonly notify?: readonly string[] | undefined;
   /** A lower limit on the rows of the result than the usual one. */
   readonly rowsMax?: number | undefined;
-  /** The label `alertname`, or the name of the recorded metric, if that is not the rule's name. */
+  /**
+   * The property `rule_name`: the label `alertname` or the name of the recorded metric, if that is
+   * not the rule's name.
+   */
   readonly title?: string | undefined;
   readonly group?: RuleGroup | undefined;
 }

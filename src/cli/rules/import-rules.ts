@@ -1,13 +1,14 @@
 /**
- * `tessera import prometheus-rules`: creates an alert or a recording rule for each rule in Prometheus's rule
- * files. Running it again applies the changes of the files, and keeps the state of the alerts.
+ * `tessera import prometheus-rules`: creates an alert or a recording rule for each rule in
+ * Prometheus's rule files. Running it again applies the changes of the files, and keeps the state
+ * of the alerts.
  *
  * A rule that the files no longer have is dropped only with --prune, and one that another file has
  * defined is replaced only with --replace.
  */
 
 import { readFileSync } from 'node:fs';
-import { resolve } from 'node:path';
+import { basename, resolve } from 'node:path';
 import { PrepareQueryCommand, type TimestreamQueryClient } from '@aws-sdk/client-timestream-query';
 import { quotedName } from '../../base/text/sql-quotes.ts';
 import { ruleStatement } from '../../catalog/api.ts';
@@ -29,7 +30,6 @@ import { type FileRule, RuleFileError, readRuleFile } from './rule-file.ts';
 
 interface ExistingRule {
   readonly file: string;
-  readonly group: string;
   readonly statement: string;
 }
 
@@ -144,9 +144,13 @@ async function apply(
     outcomes.push(typeof outcome === 'string' ? outcome : 'not imported');
   }
   const names = new Set(rules.map(({ name }) => name));
-  const groups = new Set(rules.map(({ rule }) => typeof rule !== 'string' && rule.group?.name));
-  for (const [name, { file, group }] of existing) {
-    if (names.has(name) || !(files.has(file) || (replace && groups.has(group)))) continue;
+  // A file of the same name whose rules are taken over is the earlier place of this one.
+  const moved = rules.flatMap(({ name, file }) => {
+    const before = existing.get(name)?.file ?? '';
+    return replace && basename(before) === basename(file) ? before : [];
+  });
+  for (const [name, { file }] of existing) {
+    if (names.has(name) || !(files.has(file) || moved.includes(file))) continue;
     if (!prune)
       printLines([`${name}: not in the files any more, but still runs; --prune drops it`]);
     else {
@@ -160,11 +164,9 @@ async function apply(
 async function existingRules(client: TimestreamQueryClient, database: string) {
   const rows = await rowsOf(client, `SHOW ALERTS FROM ${quotedName(database)}`);
   return new Map(
-    rows.map(
-      ([, name = '', , , , file = '', group = '', statement = '']): [string, ExistingRule] => [
-        name,
-        { file, group, statement },
-      ],
-    ),
+    rows.map(([, name = '', , , , file = '', , statement = '']): [string, ExistingRule] => [
+      name,
+      { file, statement },
+    ]),
   );
 }

@@ -3,14 +3,18 @@
  * takes effect here only after it has been written there, and the cache is read again whenever it
  * may be out of date. Loads and changes run one at a time.
  */
-import { ServiceError } from '../../base/errors.ts';
+
 import { SerialQueue } from '../../base/concurrency/serial-queue.ts';
+import { ServiceError } from '../../base/errors.ts';
 import { type Alert, type Evaluation, evaluated, isActive } from './alert.ts';
 import type { AlertHistory } from './alert-history.ts';
 
 export interface Update extends Evaluation {
-  /** Selects the alerts of the rule that the evaluation is about. The others stay as they are. */
-  readonly covers: (alert: Alert) => boolean;
+  /**
+   * Selects the alerts of the rule that this update is about: those from its query, or one of the
+   * alerts about the rule itself. The others stay as they are.
+   */
+  readonly appliesTo: (alert: Alert) => boolean;
   /** Whether it still applies. It is asked after all earlier updates have been written. */
   readonly isCurrent: () => boolean;
   /** What version() returned before the rule's query began, if there was a query. */
@@ -44,30 +48,38 @@ export class ActiveAlerts {
     return this.#queue.run(() => this.#load());
   }
 
+  /** Returns the rules that have active alerts, after all earlier updates have been written. */
+  rules(): Promise<readonly string[]> {
+    return this.#queue.run(async () => {
+      await this.#loadIfNeeded();
+      return [...this.#byRule.keys()];
+    });
+  }
+
   /**
-   * Call this before the query of an evaluation. If changes of another process are found while the
-   * query runs, its result may be older than those, and would undo them. update() then throws a
-   * transient error.
+   * Returns a number that rises whenever changes of another process are found. An evaluation takes
+   * it before its query, and passes it to update(). If it has risen meanwhile, the query's result
+   * may be older than those changes and would undo them, so update() throws a transient error.
    */
   async version(): Promise<number> {
-    if (!this.#isLoaded) await this.#queue.run(async () => (this.#isLoaded ? undefined : await this.#load()));
+    if (!this.#isLoaded) await this.#queue.run(() => this.#loadIfNeeded());
     return this.#version;
   }
 
   /** Resolves when the changes that follow from the evaluation are durable. */
   update(update: Update): Promise<void> {
     return this.#queue.run(async () => {
-      if (!this.#isLoaded) await this.#load();
-      const { rule, findings, covers, basedOn = this.#version } = update;
+      await this.#loadIfNeeded();
+      const { rule, findings, appliesTo, basedOn = this.#version } = update;
       if (basedOn !== this.#version)
-        throw new ServiceError('ServiceUnavailableException', 'another process has changed its alerts');
+        throw new ServiceError('ServiceUnavailableException', 'its alerts have just changed');
       const own = this.#byRule.get(rule) ?? [];
       if (own.length + findings.length === 0 || !update.isCurrent()) return;
       const changedMs = Math.max(update.atMs, (this.#changedMs.get(rule) ?? 0) + 1);
-      const after = evaluated(own.filter(covers), update, changedMs);
+      const after = evaluated(own.filter(appliesTo), update, changedMs);
       const changes = after.filter((alert) => alert.changedMs === changedMs);
       if (changes.length > 0) await this.#record(changes);
-      const active = [...own.filter((alert) => !covers(alert)), ...after.filter(isActive)];
+      const active = [...own.filter((alert) => !appliesTo(alert)), ...after.filter(isActive)];
       if (active.length > 0) this.#byRule.set(rule, active);
       else this.#byRule.delete(rule);
     });
@@ -85,6 +97,10 @@ export class ActiveAlerts {
     } finally {
       this.#onChange(changes);
     }
+  }
+
+  async #loadIfNeeded(): Promise<void> {
+    if (!this.#isLoaded) await this.#load();
   }
 
   async #load(): Promise<void> {

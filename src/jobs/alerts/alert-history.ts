@@ -123,8 +123,7 @@ function nanosOf(ms: number): bigint {
 }
 
 function alertOf(row: ResultRow): Alert {
-  const [changedMs, activeMs, rule, fingerprint, state, labels, annotations, measures, sentTo] =
-    row;
+  const [changedMs, activeMs, rule, fingerprint, state, labels, annotations, measures, told] = row;
   return {
     rule: `${rule}`,
     fingerprint: `${fingerprint}`,
@@ -134,6 +133,6 @@ function alertOf(row: ResultRow): Alert {
     labels: labelsFrom(textEntries(labels)),
     annotations: textEntries(annotations).flat(),
     measures: `${measures ?? '{}'}`,
-    destinations: sentTo ? `${sentTo}`.split(',') : [],
+    destinations: told ? `${told}`.split(',') : [],
   };
 }

@@ -1,7 +1,11 @@
 /**
  * Sends the changes of one database's alerts to one destination, at least once and in their order.
  * It keeps no queue: each round reads from the history what has not been accepted yet, so a restart
- * or a failover loses nothing. After a failure, the next round waits for a growing pause.
+ * or a failover loses nothing.
+ *
+ * What is not accepted is tried again after a growing pause. If the destination cannot be reached,
+ * everything waits for that. If it *refuses* a change, only the changes of that alert wait. They
+ * are not given up, because the cause may be a wrong setting that is about to be corrected.
  */
 import { NOTIFICATION_PAUSE_MS_MAX } from '../../base/limits/catalog.ts';
 import { backoffDelayMs } from '../../host/backoff.ts';
@@ -12,8 +16,9 @@ import type { AlertHistory } from './alert-history.ts';
 import { notificationOf, RESEND_MS } from './messages.ts';
 import type { DatabaseName, Destination, RuleDeps } from './rule-deps.ts';
 
-/** The changes that one round reads. */
+/** The new changes that one round reads, and the waiting ones that it reads past to find them. */
 const ROUND_CHANGES_MAX = 1000;
+const SKIPPED_CHANGES_MAX = 10_000;
 /** The changes that are marked as sent together. A crash repeats at most this many. */
 const CHUNK_CHANGES_MAX = 64;
 const PAUSES = { minDelayMs: 1000, maxDelayMs: NOTIFICATION_PAUSE_MS_MAX };
@@ -28,14 +33,24 @@ export interface SenderOptions extends DatabaseName {
 
 export class AlertSender {
   readonly destination: Destination;
-  /** Why the last round has failed, if it has. */
+  /** Why changes are waiting, if there are any. */
   failure: string | undefined;
   readonly #options: SenderOptions;
   readonly #deps: RuleDeps;
   #hasWork = true;
-  #failures = 0;
+  #isUnreachable = false;
+  /** The alerts that have been refused since the last pause ended, with the reasons. */
+  readonly #refusals = new Map<string, string>();
+  /**
+   * The changes of the last round that are accepted. A row that a user has written may have a key
+   * which markSent() does not reach, and would otherwise be sent in every round.
+   */
+  #accepted = new Set<string>();
+  /** The number of changes that the last round has read without sending them. */
+  #skipped = 0;
+  #pauses = 0;
   /** These two are times of the monotonic clock. */
-  #pausedUntilMs = 0;
+  #retryMs = 0;
   #resendMs = 0;
   #attempt: AbortController | undefined;
 
@@ -52,9 +67,11 @@ export class AlertSender {
   }
 
   get isDue(): boolean {
-    return (
-      this.#deps.clock.elapsedMs() >= this.#pausedUntilMs && (this.#hasWork || this.#mustResend)
-    );
+    return this.#mustRetry || (!this.#isUnreachable && (this.#hasWork || this.#mustResend));
+  }
+
+  get #mustRetry(): boolean {
+    return this.failure !== undefined && this.#deps.clock.elapsedMs() >= this.#retryMs;
   }
 
   get #mustResend(): boolean {
@@ -67,73 +84,83 @@ export class AlertSender {
   async send(): Promise<void> {
     const { logger, clock } = this.#deps;
     const { accountId, database, signal } = this.#options;
-    const failure = await this.#round().catch((error: Error) => error.message);
+    const isRetry = this.#mustRetry;
+    if (isRetry) {
+      this.#refusals.clear();
+      this.wake();
+    }
+    const error = await this.#round().catch(({ message }: Error) => message);
     if (signal.aborted) return;
-    if (failure !== undefined && this.failure === undefined) {
+    this.#isUnreachable = error !== undefined;
+    const [refusal] = this.#refusals.values();
+    const failure = error ?? refusal;
+    const isFirst = failure !== undefined && this.failure === undefined;
+    this.failure = failure;
+    if (isFirst) {
       const fields = { accountId, database, destination: this.destination.name, reason: failure };
       logger.warn(fields, 'failed to deliver alerts; trying again');
     }
-    this.failure = failure;
-    if (failure === undefined) this.#failures = 0;
-    else {
-      this.#hasWork = true;
-      this.#pausedUntilMs = clock.elapsedMs() + backoffDelayMs(PAUSES, this.#failures++);
-    }
+    if (failure === undefined) this.#pauses = 0;
+    else if (isFirst || isRetry)
+      this.#retryMs = clock.elapsedMs() + backoffDelayMs(PAUSES, this.#pauses++);
   }
 
-  /** Resolves with the reason of a failure, if there is one. */
-  async #round(): Promise<string | undefined> {
-    if (this.#hasWork) {
-      this.#hasWork = false;
-      const changes = await this.#options.history.unsent(this.destination.name, ROUND_CHANGES_MAX);
-      if (changes.length === ROUND_CHANGES_MAX) this.wake();
-      const failure = await this.#sendChanges(changes);
-      if (failure !== undefined) return failure;
-    }
-    return this.#mustResend ? await this.#resend() : undefined;
+  async #round(): Promise<undefined> {
+    if (this.#hasWork) await this.#sendChanges();
+    if (this.#mustResend) await this.#resend();
   }
 
-  /**
-   * A change that the destination refuses holds back only the later changes of the same alert. It
-   * is sent again too, because the cause may be a wrong setting that is about to be corrected.
-   */
-  async #sendChanges(changes: readonly Alert[]): Promise<string | undefined> {
-    const { name, format } = this.destination;
-    const keyOf = ({ rule, fingerprint }: Alert) => `${fingerprint} ${rule}`;
-    const refused = new Set<string>();
-    let last: Exclude<Delivery, { kind: 'taken' }> | undefined;
-    for (const chunk of chunksOf(changes, CHUNK_CHANGES_MAX)) {
+  async #sendChanges(): Promise<void> {
+    const { history } = this.#options;
+    const { name } = this.destination;
+    this.#hasWork = false;
+    const limit = ROUND_CHANGES_MAX + Math.min(this.#skipped, SKIPPED_CHANGES_MAX);
+    const changes = await history.unsent(name, limit);
+    const fresh = changes.filter((change) => !this.#accepted.has(changeKey(change)));
+    this.#accepted = new Set(changes.map(changeKey).filter((key) => this.#accepted.has(key)));
+    this.#skipped = changes.length;
+    for (const chunk of chunksOf(fresh, CHUNK_CHANGES_MAX)) {
       const taken: Alert[] = [];
-      for (const alerts of chunksOf(chunk, format === 'alertmanager' ? CHUNK_CHANGES_MAX : 1)) {
-        const allowed = alerts.filter((alert) => !refused.has(keyOf(alert)));
-        if (allowed.length === 0 || last?.kind === 'failed') continue;
-        const delivery = await this.#deliver(allowed);
-        if (delivery.kind === 'taken') taken.push(...allowed);
-        else {
-          last = delivery;
-          for (const alert of allowed) refused.add(keyOf(alert));
-        }
+      try {
+        await this.#offer(chunk, taken);
+      } finally {
+        if (taken.length > 0) await history.markSent(name, taken);
+        for (const change of taken) this.#accepted.add(changeKey(change));
+        this.#skipped -= taken.length;
       }
-      if (taken.length > 0) await this.#options.history.markSent(name, taken);
     }
-    return last?.reason;
+    const canReadFurther = limit < ROUND_CHANGES_MAX + SKIPPED_CHANGES_MAX || this.#skipped < limit;
+    if (changes.length === limit && canReadFurther) this.wake();
   }
 
   /** Tells Alertmanager which alerts are still firing, with their latest annotations. */
-  async #resend(): Promise<string | undefined> {
+  async #resend(): Promise<void> {
     const active = this.#options.active();
-    this.#resendMs = this.#deps.clock.elapsedMs() + (active ? RESEND_MS : PAUSES.minDelayMs);
+    const nextMs = this.#deps.clock.elapsedMs() + (active ? RESEND_MS : PAUSES.minDelayMs);
     const firing = (active ?? []).filter(
       ({ state, destinations }) =>
         state === 'firing' && destinations.includes(this.destination.name),
     );
-    for (const alerts of chunksOf(firing, CHUNK_CHANGES_MAX)) {
-      const delivery = await this.#deliver(alerts);
-      if (delivery.kind === 'taken') continue;
-      this.#resendMs = 0;
-      return delivery.reason;
+    for (const alerts of chunksOf(firing, CHUNK_CHANGES_MAX)) await this.#offer(alerts, []);
+    this.#resendMs = nextMs;
+  }
+
+  /**
+   * Sends the alerts in their order, and adds the accepted ones to `taken`. Throws if the
+   * destination cannot be reached. Alertmanager gets them together, and if it refuses that, one by
+   * one.
+   */
+  async #offer(alerts: readonly Alert[], taken: Alert[]): Promise<void> {
+    const allowed = alerts.filter((alert) => !this.#refusals.has(alertKey(alert)));
+    const [first, second] = allowed;
+    if (first === undefined) return;
+    if (second === undefined || this.destination.format === 'alertmanager') {
+      const delivery = await this.#deliver(allowed);
+      if (delivery.kind === 'failed') throw new Error(delivery.reason);
+      if (delivery.kind === 'taken') return void taken.push(...allowed);
+      if (second === undefined) return void this.#refusals.set(alertKey(first), delivery.reason);
     }
-    return undefined;
+    for (const alert of allowed) await this.#offer([alert], taken);
   }
 
   async #deliver(alerts: readonly Alert[]): Promise<Delivery> {
@@ -150,6 +177,14 @@ export class AlertSender {
     counters.notifications.inc({ destination: destination.name, outcome });
     return delivery;
   }
+}
+
+function alertKey({ rule, fingerprint }: Alert): string {
+  return `${fingerprint} ${rule}`;
+}
+
+function changeKey(change: Alert): string {
+  return `${change.changedMs} ${change.state} ${alertKey(change)}`;
 }
 
 function* chunksOf<T>(items: readonly T[], size: number): Generator<readonly T[]> {

@@ -1,6 +1,7 @@
 /**
- * Everything that runs for the rules of one database: which evaluations are due, the upkeep of the
- * active alerts, and the senders. rule-scheduler.ts polls it, and starts the work that it returns.
+ * Decides which work is due for the rules of one database. rule-scheduler.ts polls it, and starts
+ * the work that it returns: evaluations, deliveries to destinations, and *upkeep*, which reads the
+ * history again and resolves the alerts of rules that have been dropped or paused.
  *
  * The unit of evaluation is a *group*: the rules of one group of a rule file, in their order, or
  * else a single rule. A group that has missed several times is evaluated only for the latest.
@@ -48,7 +49,7 @@ export class DatabaseRules {
   #rules: DatabaseEntry['rules'];
   #groups: ReadonlyMap<string, readonly RuleRun[]> = new Map();
   /** The groups that wait or run, with the monotonic time at which they became due. */
-  readonly #dueMs = new Map<string, number>();
+  readonly #queuedAtMs = new Map<string, number>();
   /** Those of them that have not begun, in the order in which they became due. */
   readonly #waiting = new Set<string>();
   #needsSweep = false;
@@ -84,9 +85,9 @@ export class DatabaseRules {
     const { clock } = this.#deps;
     const nowMs = clock.nowMs();
     for (const [key, runs] of this.#groups) {
-      if (this.#dueMs.has(key)) continue;
+      if (this.#queuedAtMs.has(key)) continue;
       if (runs.every((run) => run.scheduledMs === scheduledMs(run, runs, nowMs))) continue;
-      this.#dueMs.set(key, clock.elapsedMs());
+      this.#queuedAtMs.set(key, clock.elapsedMs());
       this.#waiting.add(key);
     }
   }
@@ -107,7 +108,7 @@ export class DatabaseRules {
     const nowMs = this.#deps.clock.elapsedMs();
     if (nowMs >= this.#upkeepPausedUntilMs && (this.#needsSweep || nowMs >= this.#reloadMs))
       jobs.push({ id: 'upkeep', run: () => this.#upkeep() });
-    const late = [...this.#dueMs.keys()].flatMap((key) => this.#lateRuns(key, nowMs));
+    const late = [...this.#queuedAtMs.keys()].flatMap((key) => this.#lateRuns(key, nowMs));
     const unreported = late.filter(({ isBehind }) => !isBehind);
     const report = async () =>
       void (await Promise.all(unreported.map((run) => run.setBehind(true))));
@@ -150,13 +151,13 @@ export class DatabaseRules {
       if (isWanted && run.scheduledMs !== dueMs) await run.evaluate(dueMs);
     }
     const late = this.#lateRuns(key, clock.elapsedMs());
-    this.#dueMs.delete(key);
+    this.#queuedAtMs.delete(key);
     for (const run of runs) await run.setBehind(late.includes(run));
   }
 
   /** Returns the rules of a due group that have missed a whole interval. */
   #lateRuns(key: string, elapsedMs: number): readonly RuleRun[] {
-    const delayMs = elapsedMs - (this.#dueMs.get(key) ?? elapsedMs);
+    const delayMs = elapsedMs - (this.#queuedAtMs.get(key) ?? elapsedMs);
     if (delayMs <= RULE_BEHIND_MS_MIN) return [];
     return this.#groups.get(key)?.filter(({ rule }) => delayMs > rule.everyMs) ?? [];
   }
@@ -182,13 +183,13 @@ export class DatabaseRules {
 
   /** Resolves the alerts of rules that have been dropped or paused. */
   async #sweep(): Promise<void> {
-    for (const rule of new Set(this.alerts.all?.map((alert) => alert.rule))) {
+    for (const rule of await this.alerts.rules()) {
       const isCurrent = () =>
         !this.#end.signal.aborted && this.#definedRules()?.get(rule)?.isPaused !== false;
       if (!isCurrent()) continue;
       const atMs = Math.floor(this.#deps.clock.nowMs());
       const nothing = { ...AT_ONCE, findings: [], atMs, destinations: [] };
-      await this.alerts.update({ ...nothing, rule, covers: () => true, isCurrent });
+      await this.alerts.update({ ...nothing, rule, appliesTo: () => true, isCurrent });
     }
   }
 }

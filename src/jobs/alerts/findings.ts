@@ -4,6 +4,7 @@ import { ALERT_CHARS_MAX, ALERT_ROWS_MAX } from '../../base/limits/alerts.ts';
 import { sumOf } from '../../base/numbers/arithmetic.ts';
 import { NAME_LABEL } from '../../base/rows/metric-names.ts';
 import type { RuleEntry, Templates } from '../../catalog/api.ts';
+import { nextTurn } from '../../host/timers.ts';
 import {
   expandTemplate,
   labelsFrom,
@@ -24,6 +25,9 @@ export interface Findings {
 }
 
 type Parsed = readonly (readonly [name: string, template: Template])[];
+
+/** How long templates may keep the thread from answering requests. */
+const TURN_MS = 10;
 
 /** Catalog entries are immutable, so their templates are parsed only once. */
 const PARSED = new WeakMap<Templates, Parsed>();
@@ -103,7 +107,14 @@ function parsed(templates: Templates): Parsed {
 /** The rows of one evaluation share the results of the queries in their templates. */
 function templateContext({ promql }: RuleEntry, atMs: number, reader: RuleReader): TemplateContext {
   const results = new Map<string, Awaited<ReturnType<TemplateContext['query']>>>();
+  let turnStartMs = reader.clock.elapsedMs();
   return {
+    async pause() {
+      if (reader.clock.elapsedMs() - turnStartMs < TURN_MS) return;
+      await nextTurn();
+      reader.signal().throwIfAborted();
+      turnStartMs = reader.clock.elapsedMs();
+    },
     async query(expression) {
       if (promql === undefined) throw validation('query works only in a rule of PromQL');
       const known = results.get(expression);

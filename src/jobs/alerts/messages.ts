@@ -46,12 +46,12 @@ export function notificationOf(
   };
 }
 
-/** The id is the same for every attempt, also if two processes have recorded the same change. */
+/** The id is a hash of the change's key in the history, and so the same for every attempt. */
 function idOf(
-  { rule, fingerprint, state, activeMs }: Alert,
+  { rule, fingerprint, state, changedMs }: Alert,
   { accountId, database }: DatabaseName,
 ) {
-  const change = JSON.stringify([accountId, database, rule, fingerprint, state, activeMs]);
+  const change = JSON.stringify([accountId, database, rule, fingerprint, state, changedMs]);
   return createHash('sha256').update(change).digest('hex').slice(0, 32);
 }
 
@@ -119,10 +119,10 @@ function textOf(alert: Alert, { database }: DatabaseName): string {
   return [title, messageOf(alert), listed].filter((line) => line !== '').join('\n');
 }
 
-/** Mattermost, Rocket.Chat and Google Chat take the same body, but also read `@all` and `[a](b)`. */
+/** Mattermost, Rocket.Chat and Google Chat take the same body, but also read `@all` and links. */
 function forSlack(text: string): string {
   const escaped = text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
-  return escaped.replace(/@|\](?=\()/g, `$&${ZERO_WIDTH_SPACE}`);
+  return escaped.replace(/@|\](?=[(:])/g, `$&${ZERO_WIDTH_SPACE}`);
 }
 
 /** In an Adaptive Card, a TextRun is the element that has no Markdown. */

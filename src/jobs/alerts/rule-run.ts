@@ -58,10 +58,13 @@ export class RuleRun {
     const { accountId, database, signal } = this.#options;
     const { rule } = this;
     const [nowMs, startMs] = [Math.floor(clock.nowMs()), clock.elapsedMs()];
-    // PromQL can be evaluated for an earlier time, but now() in SQL is always the present.
-    const atMs = rule.promql || nowMs - scheduledMs <= ON_TIME_MS ? scheduledMs : nowMs;
+    // PromQL can be evaluated for an earlier time, but now() in SQL is always the present. A first
+    // evaluation is not dated back, because its scheduled time may precede a restart or a pause.
+    const canBeDatedBack = rule.promql !== undefined && this.scheduledMs !== undefined;
+    const atMs = canBeDatedBack || nowMs - scheduledMs <= ON_TIME_MS ? scheduledMs : nowMs;
     this.scheduledMs = scheduledMs;
-    const failure = (await this.#withRetries(rule, atMs)) ?? this.#missingDestination(rule);
+    const problem = await this.#withRetries(rule, atMs);
+    const failure = this.#missingDestination(rule) ?? problem;
     if (signal.aborted) return;
     if (failure !== undefined && failure !== this.failure)
       logger.warn({ accountId, database, rule: rule.name, reason: failure }, 'a rule fails');
@@ -118,17 +121,21 @@ export class RuleRun {
     const account = catalog.forAccount(accountId);
     const reader = { caller, catalog: account, queries, clock, ingest, signal: () => signal };
     const { promql, kind } = rule;
-    const covers = (alert: Alert) => !isAboutRule(alert);
+    const appliesTo = (alert: Alert) => !isAboutRule(alert);
     if (kind === 'recording' && promql !== undefined) {
-      this.#recorded = await record({ ...rule, promql }, { atMs, previous: this.#recorded }, reader);
+      this.#recorded = await record(
+        { ...rule, promql },
+        { atMs, previous: this.#recorded },
+        reader,
+      );
       // This resolves the alerts of a rule that it has replaced.
-      await this.#update(rule, { ...AT_ONCE, findings: [], atMs, covers });
+      await this.#update(rule, { ...AT_ONCE, findings: [], atMs, appliesTo });
       return undefined;
     }
     const basedOn = await this.#options.alerts.version();
     const { findings, problem } = await findingsOf(rule, atMs, reader);
     const { forMs, keepFiringMs } = rule;
-    await this.#update(rule, { findings, atMs, forMs, keepFiringMs, covers, basedOn });
+    await this.#update(rule, { findings, atMs, forMs, keepFiringMs, appliesTo, basedOn });
     return problem;
   }
 
@@ -136,27 +143,27 @@ export class RuleRun {
   async #report(rule: RuleEntry, fingerprint: typeof FAILING | typeof BEHIND, summary?: string) {
     const findings = summary === undefined ? [] : [findingAbout(rule, fingerprint, summary)];
     const atMs = Math.floor(this.#deps.clock.nowMs());
-    const covers = (alert: Alert) => alert.fingerprint === fingerprint;
+    const appliesTo = (alert: Alert) => alert.fingerprint === fingerprint;
     try {
-      await this.#update(rule, { ...AT_ONCE, findings, atMs, covers });
+      await this.#update(rule, { ...AT_ONCE, findings, atMs, appliesTo });
     } catch (error) {
       this.failure ??= `its state cannot be recorded: ${(error as Error).message}`;
     }
   }
 
-  #update(rule: RuleEntry, update: Omit<Update, 'rule' | 'destinations' | 'isCurrent'>): Promise<void> {
+  /** That one of the rule's destinations has been removed is reported to all the others. */
+  #update(
+    rule: RuleEntry,
+    update: Omit<Update, 'rule' | 'destinations' | 'isCurrent'>,
+  ): Promise<void> {
     const { accountId, database, alerts, signal } = this.#options;
     const isCurrent = () =>
       !signal.aborted &&
       this.#deps.catalog.forAccount(accountId).findDatabase(database)?.rules?.get(rule.name) ===
         rule;
-    const destinations = this.#destinationsOf(rule);
+    const goesToAll = update.findings.some(isAboutRule) && this.#missingDestination(rule);
+    const destinations = (goesToAll ? undefined : rule.notify) ?? this.#configured();
     return alerts.update({ ...update, rule: rule.name, destinations, isCurrent });
-  }
-
-  /** If one of the rule's own destinations has been removed, all others take its place. */
-  #destinationsOf(rule: RuleEntry): readonly string[] {
-    return (this.#missingDestination(rule) ? undefined : rule.notify) ?? this.#configured();
   }
 
   #missingDestination({ notify = [] }: RuleEntry): string | undefined {

@@ -1,5 +1,5 @@
 /** Expands a parsed template for one row of an alert's result. */
-import { ServiceError, validation } from '../../base/errors.ts';
+import { isTransient, ServiceError, validation } from '../../base/errors.ts';
 import { ALERT_TEXT_CHARS_MAX, TEMPLATE_STEPS_MAX } from '../../base/limits/alerts.ts';
 import type { Block, Operand, Pipeline, Template } from './parse-template.ts';
 import { elementOf, FUNCTIONS, type TemplateContext } from './template-functions.ts';
@@ -25,7 +25,8 @@ export async function expandTemplate(
   try {
     return shortened(await new Expansion(row, context).text(template));
   } catch (error) {
-    if (!(error instanceof ServiceError)) throw error;
+    // The text of a label identifies its alert, so it must not depend on a passing fault.
+    if (!(error instanceof ServiceError) || isTransient(error)) throw error;
     return shortened(`<error expanding template: ${error.message}>`);
   }
 }
@@ -81,7 +82,7 @@ class Expansion {
       if (this.#output.length > ALERT_TEXT_CHARS_MAX) return 'break';
       if (node.kind === 'text') this.#output += node.text;
       else if (node.kind === 'action') {
-        const value = await this.#bound(node.pipeline, dot);
+        const value = await this.#evaluateAndBind(node.pipeline, dot);
         if (node.pipeline.variables.length === 0) this.#output += textOf(value);
       } else {
         const exit = 'body' in node ? await this.#block(node, dot) : node.kind;
@@ -96,7 +97,7 @@ class Expansion {
     const declared = this.#variables.length;
     const value = await (kind === 'range'
       ? this.#value(pipeline, dot)
-      : this.#bound(pipeline, dot));
+      : this.#evaluateAndBind(pipeline, dot));
     let exit: Exit;
     if (!isTrue(value)) exit = await this.#list(otherwise, dot);
     else if (kind === 'range') await this.#range(block, value);
@@ -113,7 +114,7 @@ class Expansion {
       : value.map((each, at) => [BigInt(at), each]);
     const declared = this.#variables.length;
     for (const entry of entries) {
-      this.#step();
+      await this.#step();
       this.#variables.length = declared;
       this.#bind(pipeline, entry.slice(2 - pipeline.variables.length));
       if ((await this.#list(body, entry[1])) === 'break') return;
@@ -121,7 +122,7 @@ class Expansion {
   }
 
   /** Returns the value of a pipeline, and gives it to the pipeline's variable. */
-  async #bound(pipeline: Pipeline, dot: Value): Promise<Value> {
+  async #evaluateAndBind(pipeline: Pipeline, dot: Value): Promise<Value> {
     const value = await this.#value(pipeline, dot);
     this.#bind(pipeline, [value]);
     return value;
@@ -154,7 +155,7 @@ class Expansion {
   }
 
   async #operand(operand: Operand, dot: Value, args: readonly Value[]): Promise<Value> {
-    this.#step();
+    await this.#step();
     if (operand.kind === 'constant') return operand.value;
     if (operand.kind === 'function') {
       const result = await FUNCTIONS.get(operand.name)!(args, this.#context);
@@ -162,12 +163,14 @@ class Expansion {
       return typeof result === 'string' ? result.slice(0, 2 * ALERT_TEXT_CHARS_MAX) : result;
     }
     const { start, fields } = operand;
-    if (typeof start !== 'string') return fields.reduce(elementOf, await this.#bound(start, dot));
+    if (typeof start !== 'string')
+      return fields.reduce(elementOf, await this.#evaluateAndBind(start, dot));
     return fields.reduce(elementOf, start === '.' ? dot : this.#variable(start)?.[1]);
   }
 
-  #step(): void {
+  #step(): Promise<void> {
     if (++this.#steps > TEMPLATE_STEPS_MAX)
       throw validation(`it needs more than ${TEMPLATE_STEPS_MAX} steps`);
+    return this.#context.pause();
   }
 }

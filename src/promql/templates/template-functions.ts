@@ -20,6 +20,8 @@ import {
 export interface TemplateContext {
   /** Evaluates an instant query. Each sample is a map with the entries `Labels` and `Value`. */
   query(expression: string): Promise<readonly Value[]>;
+  /** Called before each step, so that a long expansion can let other work run, or be ended. */
+  pause(): Promise<void>;
 }
 
 type TemplateFunction = (

@@ -15,7 +15,10 @@ const ROW = {
     ['nothing', undefined],
   ]),
 };
-const CONTEXT = { query: async () => Array.from({ length: 200 }, () => new Map([['Value', 1]])) };
+const CONTEXT = {
+  query: async () => Array.from({ length: 200 }, () => new Map([['Value', 1]])),
+  pause: async () => {},
+};
 
 const expand = (text: string) => expandTemplate(parseTemplate(text), ROW, CONTEXT);
 

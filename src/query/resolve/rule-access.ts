@@ -31,7 +31,7 @@ export function authorizeRule(
   const named = ruleNameOf(statement.rule, lookup);
   lookup.use(ACTIONS[statement.kind], ruleResource(named));
   if (statement.kind === 'create-rule' && statement.ifExists === 'replace')
-    lookup.use(ACTIONS['pause-rule'], ruleResource(named));
+    lookup.use('timestream:UpdateScheduledQuery', ruleResource(named));
   // The history decides what is sent to the destinations, so every change of a rule writes to it.
   const history = tableResource({ database: named.database, table: ALERT_HISTORY });
   lookup.use('timestream:WriteRecords', history);

@@ -101,6 +101,7 @@ beforeEach(async () => {
 });
 afterEach(async () => {
   receiver.webhook = 204;
+  receiver.refuses = undefined;
   for (const [, name] of await sql('SHOW ALERTS')) await sql(`DROP ALERT plant."${name}"`);
   await clocked.advance('1h');
   for (const [table] of await sql('SHOW TABLES FROM plant')) await sql(`DROP TABLE plant.${table}`);
@@ -224,6 +225,40 @@ test('a crash neither restarts FOR nor loses a notification that is still to be 
   await crash();
   await clocked.advance('1m');
   expect(bodies()).toEqual([]);
+});
+
+test('more refused changes than one round reads do not hold up another alert', async () => {
+  receiver.refuses = 'unwanted';
+  const numbers = 'SELECT CAST(n AS varchar) AS n FROM UNNEST(sequence(1, 600)) AS t (n)';
+  for (const name of ['unwanted1', 'unwanted2']) await alert(`${name} EVERY 1h`, numbers);
+  await clocked.advance('1s');
+  await read('a', 0);
+  await alert('warm EVERY 1m', TOO_WARM);
+  const sent = 'SELECT alert FROM plant.alert_history WHERE sent_to_ops IS NOT NULL';
+  await expect.poll(() => sql(sent).catch(() => []), { timeout: 60_000 }).toEqual([['warm']]);
+  receiver.refuses = undefined;
+  await expect.poll(() => sql(sent), { timeout: 60_000 }).toHaveLength(1201);
+});
+
+test('a row that a user adds to the history is sent once', async () => {
+  await alert('warm EVERY 1m', TOO_WARM.replace('90s', '1m'));
+  await sql(`INSERT INTO plant.alert_history (time, alert, fingerprint, state, destinations)
+    VALUES (now() - 1ns, 'own', 'f', 'resolved', 'ops')`);
+  const states = [await minutes(1, { a: 0 }), await minutes(1, { a: -20 })].flat();
+  expect(states).toEqual([['resolved: ', 'firing: celsius = 0'], ['resolved: celsius = 0']]);
+});
+
+test('an alert that fires again after a pause has a new id', async () => {
+  await read('a', 0);
+  await alert('warm EVERY 1h', `SELECT * FROM promql(plant.readings, 'metrics_celsius > -15')`);
+  for (const action of ['PAUSE', 'RESUME']) {
+    await sql(`ALTER ALERT plant.warm ${action}`);
+    await clocked.advance('1m');
+  }
+  const all = bodies();
+  expect(all.map(({ state }) => state)).toEqual(['firing', 'resolved', 'firing']);
+  expect(new Set(all.map(({ id }) => id)).size).toBe(3);
+  expect(Date.parse(all[2].activeSince)).toBeGreaterThanOrEqual(Date.parse(all[1].time));
 });
 
 test('--pause-schedules evaluates and sends nothing', async () => {

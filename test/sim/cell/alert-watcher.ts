@@ -25,8 +25,10 @@ interface Episode {
 
 export class AlertWatcher {
   readonly violations: string[] = [];
-  /** The ids of the changes that have been heard, by fingerprint, state and start of their alert. */
-  readonly #heard = new Map<string, string>();
+  /** The changes that have been heard, as fingerprint, state and start of their alert. */
+  readonly #heard = new Set<string>();
+  /** The ids of notifications, by fingerprint, state and time of the change. */
+  readonly #ids = new Map<string, string>();
   readonly #episodes: Episode[] = [];
   /** For each sensor, the number of its episode while it is warm, and its write in progress. */
   readonly #sensors = Array.from({ length: SENSORS }, () => ({
@@ -64,7 +66,8 @@ export class AlertWatcher {
       if (sensor.writing || (episode && !episode.isBrief && !episode.hasFired)) return;
       if (episode) episode.isCooling = true;
       const isBrief = this.#sdk.random.integer(3) === 0;
-      const number = sensor.episode ?? this.#episodes.push({ isBrief, hasFired: false, isCooling: false }) - 1;
+      const number =
+        sensor.episode ?? this.#episodes.push({ isBrief, hasFired: false, isCooling: false }) - 1;
       sensor.episode = episode ? undefined : number;
       sensor.writing = this.#write(number, !episode);
       await sensor.writing;
@@ -79,16 +82,20 @@ export class AlertWatcher {
     const keyOf = (each: string) => `${fingerprint} ${each} ${Date.parse(activeSince)}`;
     const fail = (problem: string) => this.violations.push(`${problem}: ${body}`);
     this.#sdk.trace(`the alert ${labels.episode ?? labels.alertname} is ${state}`);
-    if ((this.#heard.get(keyOf(state)) ?? id) !== id) fail('a repeated change has another id');
-    if (state === 'resolved' && !this.#heard.has(keyOf('firing'))) fail('an alert is resolved before it fires');
-    this.#heard.set(keyOf(state), id);
+    const change = `${fingerprint} ${state} ${time}`;
+    if ((this.#ids.get(change) ?? id) !== id) fail('a repeated change has another id');
+    this.#ids.set(change, id);
+    if (state === 'resolved' && !this.#heard.has(keyOf('firing')))
+      fail('an alert is resolved before it fires');
+    this.#heard.add(keyOf(state));
     // Faults also raise the alerts about the rule itself.
     if (labels.alertname !== 'warm') return;
     const episode = this.#episodes[labels.episode];
     if (episode === undefined) fail('an alert is invented');
     else if (state === 'resolved' && !episode.isCooling) fail('a warm sensor is resolved');
     else if (state === 'firing') episode.hasFired = true;
-    if (Date.parse(time) - Date.parse(activeSince) < FOR_MS) fail('an alert fires before FOR has passed');
+    if (Date.parse(time) - Date.parse(activeSince) < FOR_MS)
+      fail('an alert fires before FOR has passed');
   }
 
   /** Ends all episodes, and waits until the destination knows. */
@@ -118,7 +125,7 @@ export class AlertWatcher {
     const recorded = new Set(changes.map((change) => change.join(' ')));
     const lost = [...recorded].find((key) => !this.#heard.has(key));
     if (lost !== undefined) return `the change ${lost} is never delivered`;
-    const invented = [...this.#heard.keys()].find((key) => !recorded.has(key));
+    const invented = [...this.#heard].find((key) => !recorded.has(key));
     return invented && `the change ${invented} is delivered, but not in the history`;
   }
 

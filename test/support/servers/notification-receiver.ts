@@ -16,6 +16,8 @@ export interface NotificationReceiver {
   readonly received: Received[];
   /** The status of the webhook's responses; `hang` never responds. */
   webhook: number | 'hang';
+  /** The webhook answers 400 to a body with this text. */
+  refuses?: string | undefined;
   /** Closes all connections, and accepts no new ones until `start`. */
   stop(): Promise<void>;
   start(): Promise<void>;
@@ -43,7 +45,8 @@ export async function startNotificationReceiver(): Promise<NotificationReceiver>
       if (by === 'webhook' && receiver.webhook === 'hang') return;
       const body = Buffer.concat(pieces).toString();
       received.push({ by, body, headers: request.headers });
-      const status = by === 'sns' ? 200 : Number(receiver.webhook);
+      const isRefused = receiver.refuses !== undefined && body.includes(receiver.refuses);
+      const status = by === 'sns' ? 200 : isRefused ? 400 : Number(receiver.webhook);
       // Clients must not follow this redirect.
       response.writeHead(status, { location: '/elsewhere' }).end(by === 'sns' ? PUBLISHED : '');
     });

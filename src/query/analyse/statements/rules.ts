@@ -1,7 +1,8 @@
 /**
  * Analyses the statements that create, pause and drop alerts and recording rules. It checks their
  * intervals, their properties and the columns of their query. Templates and PromQL are checked
- * later, in statements/rules/, and the catalog decides whether a name is free.
+ * later, in statements/ddl/rule-changes.ts and resolve/rule-access.ts. The catalog decides whether
+ * a name is free.
  */
 
 import {
