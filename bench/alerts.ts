@@ -25,7 +25,8 @@ const QUERIES: Readonly<Record<string, (device: string) => string>> = {
   'a limit from a list in SQL': (device) =>
     `SELECT device, max(celsius) AS celsius FROM plant.readings JOIN plant.devices USING (device)
      WHERE device = '${device}' AND time > ago(90s) AND celsius > max_celsius GROUP BY 1`,
-  PromQL: (device) => `SELECT * FROM promql(plant.readings, 'metrics_celsius{device="${device}"} > 0')`,
+  PromQL: (device) =>
+    `SELECT * FROM promql(plant.readings, 'metrics_celsius{device="${device}"} > 0')`,
 };
 
 console.log(`machine   ${describeMachine()}`);
@@ -33,8 +34,13 @@ await Harness.run(async ({ directory }) => {
   for (const [at, [kind, queryOf]] of Object.entries(QUERIES).entries()) {
     const cells: Record<string, string> = {};
     for (const rules of RULES) {
-      const server = await BenchServer.start(join(directory, `${at}-${rules}`), ['--clock', 'manual']);
-      const seconds = await secondsPerMinute(server, rules, queryOf).finally(() => server.stop('SIGKILL'));
+      const server = await BenchServer.start(join(directory, `${at}-${rules}`), [
+        '--clock',
+        'manual',
+      ]);
+      const seconds = await secondsPerMinute(server, rules, queryOf).finally(() =>
+        server.stop('SIGKILL'),
+      );
       const each = `${((1000 * seconds) / rules).toFixed(2)} ms of CPU time for each evaluation`;
       console.log(`rules     ${rules} × ${kind}: ${(seconds / 60).toFixed(3)} of a core; ${each}`);
       cells[`${rules.toLocaleString('en')} rules`] = `${((100 * seconds) / 60).toFixed(1)} %`;
@@ -59,7 +65,9 @@ async function secondsPerMinute(
   await sql('CREATE DATABASE plant');
   await sql('CREATE TABLE plant.readings (device varchar, time timestamp, celsius double)');
   await sql('CREATE TABLE plant.devices (device varchar PRIMARY KEY, max_celsius double)');
-  await sql(`INSERT INTO plant.devices (device, max_celsius) SELECT ${device}, 0e0 FROM ${devices}`);
+  await sql(
+    `INSERT INTO plant.devices (device, max_celsius) SELECT ${device}, 0e0 FROM ${devices}`,
+  );
   for (let rule = 0; rule < rules; rule++)
     await sql(`CREATE ALERT plant.r${rule} EVERY 1m AS ${queryOf(`d${rule % DEVICES}`)}`);
   let seconds = 0;
@@ -72,8 +80,12 @@ async function secondsPerMinute(
     if (minute >= 0) seconds += server.cpuSeconds() - before;
   }
   const evaluations = await server.metric('tessera_rule_evaluations_total', 'outcome="ok"');
-  const fired = Number(await sql(`SELECT count(*) FROM plant.alert_history WHERE state = 'firing'`));
+  const fired = Number(
+    await sql(`SELECT count(*) FROM plant.alert_history WHERE state = 'firing'`),
+  );
   if (evaluations < rules * (WARMING_MINUTES + MINUTES) || fired < (rules / 100) * (MINUTES / 2))
-    throw new Error(`only ${evaluations} evaluations have succeeded, and ${fired} alerts have fired`);
+    throw new Error(
+      `only ${evaluations} evaluations have succeeded, and ${fired} alerts have fired`,
+    );
   return seconds / MINUTES;
 }

@@ -102,7 +102,10 @@ async function measureClickHouse(harness: Harness, dataDir: string) {
     const files = `${dirname(objectFiles(dataDir)[at]![0]!)}/*.parquet`;
     const columns = `time DateTime64(6, \\'UTC\\'), symbol LowCardinality(String), ${measures}`;
     // ClickHouse's manual recommends these codecs for time series.
-    const compressed = measures.replaceAll(/\w+64/g, (type) => `${type} CODEC(${type === 'Int64' ? 'Delta, ' : ''}ZSTD)`);
+    const compressed = measures.replaceAll(
+      /\w+64/g,
+      (type) => `${type} CODEC(${type === 'Int64' ? 'Delta, ' : ''}ZSTD)`,
+    );
     await chdb.executeSql(
       `CREATE TABLE bench.${table} (time DateTime64(6, 'UTC') CODEC(Delta, ZSTD), ` +
         `symbol LowCardinality(String), ${compressed}) ENGINE = MergeTree ORDER BY (symbol, time) ` +

@@ -222,7 +222,8 @@ async function fillLogs(url) {
   const { Imports } = await call(url, 'ListImports', SALES);
   const replaced = Imports.find((record) => record.name === 'other.csv').file;
   importSales(url, 'other.csv', [7, 9], '--replace-import', replaced);
-  for (const QueryString of [...LAST_CHANGES, ...RULES.slice(1)]) await call(url, 'Query', { QueryString });
+  for (const QueryString of [...LAST_CHANGES, ...RULES.slice(1)])
+    await call(url, 'Query', { QueryString });
   await writeHosts(url, Date.now() - 1000, 'recent');
   for (const change of ALTERATIONS) await call(url, 'Query', { QueryString: change });
   // A client that does not know the new names.

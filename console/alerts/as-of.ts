@@ -2,10 +2,10 @@
  * Rewrites a query so that it returns what it would have returned at an earlier time T. The preview
  * of an alert needs this, because the server evaluates SQL only at the present time.
  *
- *     now(), current_timestamp, …   ──►   T
- *     ago(5m)                       ──►   (T - (5m))
- *     plant.readings                ──►   (SELECT * FROM plant.readings WHERE time <= T) AS readings
- *     promql(metrics.all, 'up')     ──►   promql(metrics.all, 'up', T)
+ *     now(), current_timestamp, …  ──►  T
+ *     ago(5m)                      ──►  (T - (5m))
+ *     plant.readings               ──►  (SELECT * FROM plant.readings WHERE time <= T) AS readings
+ *     promql(metrics.all, 'up')    ──►  promql(metrics.all, 'up', T)
  *
  * The syntax tree tells what to replace, and the tokens tell where it is in the text. A row counts
  * from its timestamp on, because the time at which it arrived is not stored. Tables without a time

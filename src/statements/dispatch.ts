@@ -33,7 +33,7 @@ import { ChangePages, type QueryChange } from './change-pages.ts';
 import { planAlteration, runAlteration } from './ddl/alterations.ts';
 import { runDefinition } from './ddl/definitions.ts';
 import { planRuleChange, runRuleChange } from './ddl/rule-changes.ts';
-import { warningOn, type PreparedInsert, runInsert } from './insert/run-insert.ts';
+import { type PreparedInsert, runInsert, warningOn } from './insert/run-insert.ts';
 import { runMerge } from './insert/run-merge.ts';
 import { runMutation, runWithSubqueries } from './mutate/run-mutation.ts';
 import { SpoolFile } from './mutate/spool-file.ts';

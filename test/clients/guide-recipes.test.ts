@@ -174,14 +174,20 @@ test('alerting.md watches freezers and metrics', async () => {
   await rows("INSERT INTO plant.readings (device, time, celsius) VALUES ('fridge', now(), 11)");
   await run(SQL.alerts);
   const active = async () =>
-    (await rows('SHOW ACTIVE ALERTS FROM plant')).map(([name, state, , , , message]) => `${name} ${state}: ${message}`);
-  await expect.poll(active, { timeout: 30_000 }).toEqual([
-    'silent firing: Kühltruhe has sent nothing for 15 minutes',
-    'thawing firing: celsius = 11',
-    'too_warm pending: fridge is at 11 °C',
-  ]);
+    (await rows('SHOW ACTIVE ALERTS FROM plant')).map(
+      ([name, state, , , , message]) => `${name} ${state}: ${message}`,
+    );
+  await expect
+    .poll(active, { timeout: 30_000 })
+    .toEqual([
+      'silent firing: Kühltruhe has sent nothing for 15 minutes',
+      'thawing firing: celsius = 11',
+      'too_warm pending: fridge is at 11 °C',
+    ]);
   await run(`${SQL.showAlerts}${SQL.pauseAlert}`);
-  await run('CREATE DATABASE metrics;\nCREATE TABLE metrics.prometheus (job varchar, time timestamp);');
+  await run(
+    'CREATE DATABASE metrics;\nCREATE TABLE metrics.prometheus (job varchar, time timestamp);',
+  );
   await run(SQL.promqlAlert);
   const rules = (await rows('SHOW ALERTS')).map(([database, name]) => `${database}.${name}`);
   expect(rules).toEqual(['metrics.down', 'plant.silent', 'plant.too_warm']);

@@ -23,7 +23,9 @@ let database: Database;
 
 beforeAll(async () => {
   database = await Database.open();
-  await database.execute('CREATE TABLE iot.readings (device varchar, time timestamp, celsius double)');
+  await database.execute(
+    'CREATE TABLE iot.readings (device varchar, time timestamp, celsius double)',
+  );
 });
 afterAll(() => database.close());
 
@@ -70,8 +72,11 @@ test(`the state of an alert is that of the model on every path (seed ${testSeed}
       if (random.integer(4) === 0) warm.delete(device);
       else warm.set(device, (warm.get(device) ?? -1) + 1);
     }
-    const rows = [...warm.keys()].map((device) => `('${device.replace("'", "''")}', now(), ${minute}e0)`);
-    if (rows.length > 0) await database.execute(`INSERT INTO iot.readings (device, time, celsius) VALUES ${rows}`);
+    const rows = [...warm.keys()].map(
+      (device) => `('${device.replace("'", "''")}', now(), ${minute}e0)`,
+    );
+    if (rows.length > 0)
+      await database.execute(`INSERT INTO iot.readings (device, time, celsius) VALUES ${rows}`);
     if (random.integer(3) === 0) {
       await scheduler.stop();
       scheduler = newScheduler(database.service(EXECUTORS[random.integer(EXECUTORS.length)]!));
@@ -80,17 +85,27 @@ test(`the state of an alert is that of the model on every path (seed ${testSeed}
     if (random.integer(4) === 0) await database.roll('alert_history');
     if (random.integer(12) === 0) await database.compact('alert_history');
 
-    const expected = [...warm].map(([device, since]) => `${device} ${since < FOR_MINUTES ? 'pending' : 'firing'}`).sort();
+    const expected = [...warm]
+      .map(([device, since]) => `${device} ${since < FOR_MINUTES ? 'pending' : 'firing'}`)
+      .sort();
     for (const each of expected) states.add(each.split(' ')[1]!);
     const shown = async (...args: Parameters<typeof activeAlerts>) =>
       (await activeAlerts(...args)).map(({ state, labels }) => `${labels.device} ${state}`).sort();
     expect(await shown('default', REFERENCE_HINT)).toEqual(expected);
     const steps = { startMs: clock.nowMs(), endMs: clock.nowMs(), stepMs: 0 };
-    const request = { ...queryRequest('sum by (device, alertstate) (ALERTS)', steps), table: { database: 'iot', table: 'readings' } };
+    const request = {
+      ...queryRequest('sum by (device, alertstate) (ALERTS)', steps),
+      table: { database: 'iot', table: 'readings' },
+    };
     for (const executor of EXECUTORS) expect(await shown(executor), executor).toEqual(expected);
     for (const executor of ['files', 'cold-default', 'default', 'workers'] as const) {
-      const { data } = (await database.promql(request, executor)) as { data: { result: { metric: Record<string, string> }[] } };
-      expect(data.result.map(({ metric }) => `${metric['device']} ${metric['alertstate']}`).sort(), executor).toEqual(expected);
+      const { data } = (await database.promql(request, executor)) as {
+        data: { result: { metric: Record<string, string> }[] };
+      };
+      expect(
+        data.result.map(({ metric }) => `${metric['device']} ${metric['alertstate']}`).sort(),
+        executor,
+      ).toEqual(expected);
     }
   }
   expect([...states].sort()).toEqual(['firing', 'pending']);

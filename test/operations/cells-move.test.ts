@@ -150,7 +150,8 @@ test('the account can move back while its old copy is kept, and retries are stil
 
 test('a move neither restarts the FOR of an alert, nor fires an alert again', async () => {
   const signer = { ...moves, url: cells.url };
-  const history = () => sql('SELECT alert, state, time FROM plant.alert_history ORDER BY 1', signer);
+  const history = () =>
+    sql('SELECT alert, state, time FROM plant.alert_history ORDER BY 1', signer);
   await sql("CREATE ALERT plant.firing EVERY 1s AS SELECT 'a' AS device", signer);
   await sql("CREATE ALERT plant.pending EVERY 1s FOR 1h AS SELECT 'a' AS device", signer);
   await expect.poll(history, WAIT).toMatch(/^firing,firing,[^,]* pending,pending,[^,]*$/);

@@ -7,8 +7,6 @@
  * so it checks the rows, the crashes and the backup, but not the growth of resources.
  */
 
-import { auditAlerts, createLargeWork, loadAndChange } from './endurance/large-work.ts';
-import { startNotificationReceiver } from '../support/servers/notification-receiver.ts';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -16,9 +14,11 @@ import { expect, onTestFailed, onTestFinished, test } from 'vitest';
 import { testSetting } from '../harness/environment.ts';
 import { scaled } from '../harness/scale.ts';
 import { metric } from '../support/servers/metric.ts';
+import { startNotificationReceiver } from '../support/servers/notification-receiver.ts';
 import { makeDataDir, runCommand, startTessera } from '../support/servers/tessera.ts';
 import { clockFlags, type Deployment, oneServer, threeZones } from './endurance/deployment.ts';
 import { DAY_MS, Fleet, ROUND_MS } from './endurance/fleet.ts';
+import { auditAlerts, createLargeWork, loadAndChange } from './endurance/large-work.ts';
 import { Visitor } from './endurance/visitor.ts';
 import { grown, mediansOf, takeVitals, type Vitals } from './endurance/vitals.ts';
 

@@ -57,7 +57,7 @@ const DETECTIONS: Readonly<Record<BugName, Detection>> = {
     competes: ['log', 'samples'],
     violation: /rows were appended to \w+, but/,
   },
-  'late-hold': { steps: 8, seed: 2, writesLate: true, violation: /retired before it was held/ },
+  'late-hold': { steps: 24, seed: 3, writesLate: true, violation: /retired before it was held/ },
   'erasure-skips-objects': { steps: 10, mutates: true, violation: /is logged as erased, but/ },
   'statement-not-idempotent': { steps: 6, mutates: true, violation: /rows are changed|wrong rows/ },
   'early-ack': { steps: 30, faults: [KILL, 'streams change their leaders'], violation: LOST_ROWS },

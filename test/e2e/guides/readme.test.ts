@@ -89,9 +89,6 @@ test('a test suite', () => {
   const more = `import aws from '${join(client, 'index.js')}';
     const client = new aws.TimestreamWriteClient({});
     console.log((await client.send(new aws.ListDatabasesCommand({}))).Databases);`;
-  writeFileSync(
-    join(directory.path, 'suite.mjs'),
-    `${blockUnder('Test against it')}\n${more}`,
-  );
+  writeFileSync(join(directory.path, 'suite.mjs'), `${blockUnder('Test against it')}\n${more}`);
   expect(run(`"${process.execPath}" suite.mjs`)).toBe('[]\n');
 });

@@ -9,7 +9,12 @@ import { PrepareQueryCommand, QueryCommand } from '@aws-sdk/client-timestream-qu
 import { DescribeTableCommand } from '@aws-sdk/client-timestream-write';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { trinoCall, trinoHeaders } from '../../support/clients/trino-call.ts';
-import { clientsOf, runCommand, startTessera, type Tessera } from '../../support/servers/tessera.ts';
+import {
+  clientsOf,
+  runCommand,
+  startTessera,
+  type Tessera,
+} from '../../support/servers/tessera.ts';
 import { rowsOf } from '../../support/sql/rows.ts';
 
 const DONE = [['true']];
@@ -451,7 +456,9 @@ test('INSERT warns when it guesses the order of its columns, and MERGE does not 
     expect(code, stderr).toBe(0);
     return stderr;
   };
-  expect(await stderrOf(`INSERT INTO plant.guessed VALUES (${T1}, 1.5, 'a')`)).not.toContain('warning');
+  expect(await stderrOf(`INSERT INTO plant.guessed VALUES (${T1}, 1.5, 'a')`)).not.toContain(
+    'warning',
+  );
   expect(await stderrOf(`INSERT INTO plant.guessed VALUES ('b', ${T1}, 2.5)`)).toContain(
     "warning: The values do not fit the order of the table's columns, and were taken for (host, time, v).",
   );

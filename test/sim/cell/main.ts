@@ -70,7 +70,17 @@ for (let seed = first; seed < first + runs; seed++) {
     const writesLate = bug === undefined || bug === 'late-hold';
     const faults = options.fault;
     const [imports, alerts] = [bug === undefined, bug === undefined && seed % 2 === 0];
-    const report = await runCell({ seed, steps, bug, faults, scales, writesLate, imports, alerts, trace });
+    const report = await runCell({
+      seed,
+      steps,
+      bug,
+      faults,
+      scales,
+      writesLate,
+      imports,
+      alerts,
+      trace,
+    });
     const seconds = ((process.cpuUsage().user / 1000 - startMs) / 1000).toFixed(1);
     write(`seed ${seed}: no violation, in ${seconds} s of CPU time`);
     write(textOf(report));

@@ -35,7 +35,9 @@ export async function loadAndChange(fleet: Fleet): Promise<void> {
      SELECT ${start} + reading * 10m, CAST(meter AS varchar), ${n}
      FROM UNNEST(sequence(1, ${READINGS})) AS r (reading), UNNEST(sequence(1, ${METERS})) AS m (meter)`;
   const expectSum = async (n: number) =>
-    expect(await fleet.sql(`SELECT count(*), sum(n) FROM fleet.history WHERE ${loaded}`)).toEqual([[ROWS, n * ROWS]]);
+    expect(await fleet.sql(`SELECT count(*), sum(n) FROM fleet.history WHERE ${loaded}`)).toEqual([
+      [ROWS, n * ROWS],
+    ]);
   await fleet.sql(upsert(1));
   await expectSum(1);
   await fleet.sql(`UPDATE fleet.history SET n = 2 WHERE ${loaded}`);

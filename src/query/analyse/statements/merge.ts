@@ -199,7 +199,10 @@ function insertedValues(clause: ast.MergeInsert, env: Environment, target: Targe
   const listed = { columns: names?.filter(isKept), at };
   const { columns, isGuessed } = insertedColumns(listed, proposed, target.columns, target.schema);
   if (isGuessed)
-    throw analysisError(at, "The values do not fit the order of the table's columns: name the columns after INSERT");
+    throw analysisError(
+      at,
+      "The values do not fit the order of the table's columns: name the columns after INSERT",
+    );
   return new Map(
     columns.map((column, index) => {
       if (!target.columns.includes(column))
