@@ -42,11 +42,8 @@ test('an error is shown at the failed statement, and a button jumps to it', asyn
 
 test('a warning is shown with the result', async () => {
   const page = await open();
-  await run(
-    page,
-    `CREATE TABLE plant.guessed (time timestamp, v double, host varchar);
-     INSERT INTO plant.guessed VALUES ('a', now(), 2.5)`,
-  );
+  await run(page, 'CREATE TABLE plant.guessed (time timestamp, v double, host varchar)');
+  await run(page, "INSERT INTO plant.guessed VALUES ('a', now(), 2.5)");
   const warning = await page.getByRole('alert').textContent();
   expect(warning).toContain('were taken for (host, time, v)');
 });
