@@ -88,7 +88,7 @@ async function pathsOf(tessera: Tessera, sql: string): Promise<readonly FastPath
 /** The two statements alternate, so that noise affects both. A slow pair is run only once. */
 async function ratioOf(tessera: Tessera, without: string, whole: string): Promise<number> {
   const ratios: number[] = [];
-  for (let ms = 0; ms < PAIRS_MS && ratios.length < PAIRS_MAX; ) {
+  for (let ms = 0; ms < PAIRS_MS && ratios.length < PAIRS_MAX;) {
     const [slow, fast] = [await tessera.executeSql(without), await tessera.executeSql(whole)];
     if (slow.rows.length !== fast.rows.length) throw new Error(`the result differs: ${without}`);
     ratios.push(slow.ms / fast.ms);

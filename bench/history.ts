@@ -267,7 +267,7 @@ async function executeAll(
     const execute = async (): Promise<number> => (await system.executeSql(text)).ms;
     const times: number[] = [];
     if (runs > 0) {
-      for (let warm = 0; warm < WARM_MS; ) warm += await execute();
+      for (let warm = 0; warm < WARM_MS;) warm += await execute();
       for (let spent = 0; spent < MEASURED_MS || times.length < runs; spent += times.at(-1) ?? 0) {
         times.push(await execute());
       }

@@ -106,7 +106,7 @@ async function compareQueries(group: string, pair: Pair, queries: readonly strin
 /** Each server goes first in half of the pairs. */
 async function ratioOf([own, other]: Pair, sql: string) {
   const runs: { readonly ratio: number; readonly otherMs: number }[] = [];
-  for (let ms = 0; runs.length < (ms < QUERY_MS ? PAIRS_MAX : PAIRS_MIN); ) {
+  for (let ms = 0; runs.length < (ms < QUERY_MS ? PAIRS_MAX : PAIRS_MIN);) {
     const early = runs.length % 2 === 0 ? await other.executeSql(sql) : undefined;
     const [ours, theirs] = [await own.executeSql(sql), early ?? (await other.executeSql(sql))];
     if (ours.rows.length !== theirs.rows.length) throw new Error(`the result differs: ${sql}`);

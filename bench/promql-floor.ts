@@ -111,7 +111,7 @@ async function readsOf(file: ObjectReader, { selects }: Case): Promise<readonly 
 /** Counts the values and the uncompressed bytes of the pages that a read cannot skip. */
 function touchedPages({ pages, needed }: Read) {
   const touched = { values: 0, bytes: 0 };
-  for (let at = 0, row = 0; row < needed.until; ) {
+  for (let at = 0, row = 0; row < needed.until;) {
     const header = readPageHeader(pages.bytes, at);
     at = header.end + header.compressedLength;
     if (header.kind === 'data') row += header.values;

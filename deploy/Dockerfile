@@ -1,5 +1,5 @@
 # Build the image with:  docker build -t tessera -f deploy/Dockerfile .
-FROM node:24-slim AS build
+FROM node:26-slim AS build
 WORKDIR /build
 # Dependencies have their own layer, which stays cached when the sources change. The build script needs the
 # sources, so it runs later, as part of `npm pack`.
@@ -8,7 +8,7 @@ RUN npm ci --ignore-scripts
 COPY . .
 RUN npm pack
 
-FROM node:24-slim
+FROM node:26-slim
 COPY --from=build /build/tessera-db-*.tgz /tmp/
 RUN npm install --global /tmp/tessera-db-*.tgz && rm -rf /root/.npm
 RUN mkdir /data && chown node /data

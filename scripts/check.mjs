@@ -8,7 +8,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createRequire } from 'node:module';
-import { join } from 'node:path';
+import { delimiter, dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { testNode } from './other-node.mjs';
 import { failuresOf } from './tests/verdict.mjs';
@@ -36,21 +36,22 @@ export const STEPS = [
   { name: 'dead code', command: ['knip', '--no-progress', ...KNIP_CACHE] },
 ];
 
-const onPath = { ...process.env, PATH: `${root}/node_modules/.bin:${process.env.PATH}` };
-
 /**
  * Runs the steps in parallel, because most are single-threaded, and returns which succeeded. Each
  * step's output is printed when it exits.
  */
 export async function runSteps(steps) {
+  // The tools need a newer Node than the program does.
+  const folders = [join(root, 'node_modules', '.bin'), dirname(testNode()), process.env.PATH];
+  const env = { ...process.env, PATH: folders.join(delimiter) };
   return await Promise.all(
-    steps.map(async (step) => ({ name: step.name, isOk: await succeeds(step) })),
+    steps.map(async (step) => ({ name: step.name, isOk: await succeeds(step, env) })),
   );
 }
 
-async function succeeds({ name, command: [program, ...args] }) {
+async function succeeds({ name, command: [program, ...args] }, env) {
   const started = Date.now();
-  const child = spawn(program, args, { cwd: root, env: onPath, stdio: ['ignore', 'pipe', 'pipe'] });
+  const child = spawn(program, args, { cwd: root, env, stdio: ['ignore', 'pipe', 'pipe'] });
   const [output, errors, [status]] = await Promise.all([
     text(child.stdout),
     text(child.stderr),

@@ -45,11 +45,11 @@ ready() {
 
 apt-get install -y -qq buildah debootstrap systemd-container > "$folder/apt"
 
-echo "base: Debian with Node 24, npm and systemd"
+echo "base: Debian with Node 26, npm and systemd"
 root=$folder/root
 debootstrap --variant=minbase --include=ca-certificates,systemd,systemd-sysv,dbus,curl,nats-server \
   bookworm "$root" http://deb.debian.org/debian > "$folder/debootstrap"
-npm install --silent --no-save --no-audit --prefix "$folder/node" "node-linux-$(node -p process.arch)@24" npm@11
+npm install --silent --no-save --no-audit --prefix "$folder/node" "node-linux-$(node -p process.arch)@26" npm@11
 cp "$folder"/node/node_modules/node-linux-*/bin/node "$root/usr/bin/node"
 mkdir -p "$root/usr/lib/node_modules"
 cp -r "$folder/node/node_modules/npm" "$root/usr/lib/node_modules/"
@@ -61,7 +61,7 @@ for file in /etc/resolv.conf /etc/hosts /etc/ssl/certs/ca-certificates.crt; do c
 base=$(buildah from scratch)
 buildah add -q "$base" "$root" / > "$folder/add"
 buildah config --env NODE_EXTRA_CA_CERTS=/etc/ssl/certs/ca-certificates.crt "$base"
-buildah commit -q "$base" docker.io/library/node:24-slim > "$folder/commit"
+buildah commit -q "$base" docker.io/library/node:26-slim > "$folder/commit"
 buildah rm "$base" > "$folder/rm"
 
 echo "image: built, started, healthy, stopped"

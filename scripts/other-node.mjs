@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 /** The version recommended to users. */
-const NEWEST_NODE = '24.24.0';
+const NEWEST_NODE = '26.15.1';
 
 const cache = fileURLToPath(new URL('../node_modules/.cache', import.meta.url));
 

@@ -61,7 +61,7 @@ async function runCampaign({ name, jobs: jobsFor, isFinite: endsByItself }, allo
   const jobs = jobsFor(allottedMs / 1000);
   let started = 0;
   const lane = async () => {
-    for (let hasTime = true; hasTime && !(endsByItself && started === jobs.length); ) {
+    for (let hasTime = true; hasTime && !(endsByItself && started === jobs.length);) {
       const [at, jobStartMs] = [started++, Date.now()];
       // Short soaks begin with different jobs, so that they cover all of them over time.
       await runJob(jobs[(firstSeed + at) % jobs.length], firstSeed + Math.floor(at / jobs.length));
@@ -75,10 +75,11 @@ async function runCampaign({ name, jobs: jobsFor, isFinite: endsByItself }, allo
 }
 
 async function runJob({ args: filters, settings: defaults, node: version }, seed) {
-  const args = filters.includes('--project=unit*') ? filters : [...PROJECTS, ...filters];
-  const node = version === undefined ? testNode() : otherNode(version);
+  const args = [...PROJECTS, ...filters];
+  const node = testNode();
   const settings = [
     ['TESSERA_TEST_SEED', String(seed)],
+    ...(version === undefined ? [] : [['TESSERA_TEST_NODE', otherNode(version)]]),
     ...Object.entries(defaults).map(([name, value]) => [name, process.env[name] ?? value]),
   ];
   const variables = settings.map((setting) => setting.join('=')).join(' ');

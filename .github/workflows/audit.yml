@@ -14,5 +14,5 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
-        with: { node-version: 24 }
+        with: { node-version: 26 }
       - run: npm audit --package-lock-only --include=dev --audit-level=moderate

@@ -22,7 +22,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
-        with: { node-version: 24, check-latest: true, registry-url: "https://registry.npmjs.org" }
+        with: { node-version: 26, check-latest: true, registry-url: "https://registry.npmjs.org" }
       # The npm that comes with Node may be too old for `npm stage`.
       - run: npm install --global npm@12
       - run: npm ci --ignore-scripts

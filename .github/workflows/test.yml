@@ -21,7 +21,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
-        with: { node-version: 24, check-latest: true }
+        with: { node-version: 26, check-latest: true }
       - run: npm test -- --may-lack="${{ matrix.may-lack }}"
 
   second-tier:
@@ -29,7 +29,7 @@ jobs:
     timeout-minutes: 120
     # The tests use Debian's packages, and mount file systems that fill up or lose power.
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --privileged --init --volume /dev:/dev
     steps:
       - uses: actions/checkout@v5
@@ -37,8 +37,12 @@ jobs:
         with: { fetch-depth: 0 }
       - uses: actions/setup-go@v6
         with: { go-version: stable, cache: false }
+      - uses: actions/setup-python@v6
+        with: { python-version-file: .python-version }
+      - uses: actions/setup-java@v5
+        with: { distribution: temurin, java-version: 25 }
       - run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
           apt-get -qq update
-          apt-get -qq -y --no-install-recommends install python3-pip maven default-jdk-headless
+          apt-get -qq -y --no-install-recommends install maven
       - run: npm run test:full -- --tiers 2 --may-lack cgroups

@@ -1,6 +1,6 @@
 /**
  * The campaigns of a soak. Each has a share of the time, and jobs that it runs in turn. A job has
- * arguments for Vitest, and may have settings and a version of Node.
+ * arguments for Vitest, and may have settings and a version of Node for the servers it starts.
  *
  * The jobs are repeated with further seeds, unless the campaign `isFinite`.
  */
@@ -24,13 +24,8 @@ export const CAMPAIGNS = [
     share: 5,
     isFinite: true,
     jobs: () => [
-      job(
-        'e2e/server/thread-messages e2e/server/server e2e/queries/unload package/install',
-        {},
-        OLDEST_NODE,
-      ),
-      job('e2e/server/thread-messages e2e/server/server', {}, '22.24.0'),
-      ...parts(6).map((part) => job(`--project=unit* --shard=${part}`, {}, OLDEST_NODE)),
+      ...parts(3).map((part) => job(`e2e/queries e2e/storage --shard=${part}`, {}, OLDEST_NODE)),
+      ...[OLDEST_NODE, '22.24.0', '24.24.0'].map((node) => job('e2e/server/server', {}, node)),
     ],
   },
   {

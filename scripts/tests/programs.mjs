@@ -27,7 +27,7 @@ const DEBIAN_PACKAGES = {
 };
 
 /** The version that docs/guides/cluster.md recommends. */
-const NATS_VERSION = 'v2.15.3';
+const NATS_VERSION = 'v2.15.4';
 /** Its `bin` comes first on the PATH of tests (test/harness/environment.ts). */
 const TOOLS = join(import.meta.dirname, '..', '..', 'node_modules', '.cache', 'test-tools');
 /** Maximum time to wait for another installation to release the package manager's lock. */

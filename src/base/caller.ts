@@ -59,9 +59,7 @@ export const TIMESTREAM_ACTIONS = [
 ] as const;
 
 export type Action =
-  | `timestream:${(typeof TIMESTREAM_ACTIONS)[number]}`
-  | `s3:${string}`
-  | `iam:${string}`;
+  `timestream:${(typeof TIMESTREAM_ACTIONS)[number]}` | `s3:${string}` | `iam:${string}`;
 
 /** Request attributes that policy conditions can test. */
 export interface ConditionContext {

@@ -163,7 +163,7 @@ export class WindowSeries {
     const end = seriesOffsets[index + 1]!;
     let [at, namesEnd, size] = [seriesOffsets[index]! + 2, 0, 0];
     if (this.#names.length < end - at) this.#names = new Uint8Array(end - at);
-    for (strings.length = 0; at + 2 <= end; ) {
+    for (strings.length = 0; at + 2 <= end;) {
       const next = Math.min(end + 1, at + 2 + view.getUint16(at, true));
       const isName = strings.length === 0 || strings.length % 2 === 1;
       if (strings.push(at) > 1) size += next - at - 2;

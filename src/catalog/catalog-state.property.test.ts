@@ -3,7 +3,7 @@
  * must give the same state as all records.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { scaled } from '../../test/harness/scale.ts';
 import {
@@ -295,8 +295,8 @@ const fold = (records: readonly Operation[], from = EMPTY_CATALOG) =>
   records.reduce(foldCatalog, from);
 
 describe('foldCatalog()', () => {
-  test('gives the same state from a snapshot and the tail as from all records', () => {
-    fc.assert(
+  test('gives the same state from a snapshot and the tail as from all records', async () => {
+    await fc.assert(
       fc.property(fc.array(ask, { maxLength: 60 }), fc.nat(), (asks, cut) => {
         const records = recordsOf(asks);
         const at = cut % (records.length + 1);
@@ -316,8 +316,8 @@ describe('foldCatalog()', () => {
     expect(jsonOf(state)).toEqual({ ...old, batchLoads: [] });
   });
 
-  test('keeps databases, tables and tiles consistent', () => {
-    fc.assert(
+  test('keeps databases, tables and tiles consistent', async () => {
+    await fc.assert(
       fc.property(fc.array(ask, { maxLength: 60 }), (asks) => {
         const state = fold(recordsOf(asks));
         const listed = [...state.accounts].flatMap(([owner, { databases }]) =>
@@ -338,8 +338,8 @@ describe('foldCatalog()', () => {
     );
   });
 
-  test('never mutates its input state', () => {
-    fc.assert(
+  test('never mutates its input state', async () => {
+    await fc.assert(
       fc.property(fc.array(ask, { maxLength: 30 }), (asks) => {
         let state = EMPTY_CATALOG;
         for (const record of recordsOf(asks)) {

@@ -3,6 +3,4 @@ import type { AccountOperation, Operation } from './operations.ts';
 
 /** The operation to append, an error that rejects the request, or undefined for a no-op. */
 export type Decision<Decided extends Operation | AccountOperation = AccountOperation> =
-  | Decided
-  | Error
-  | undefined;
+  Decided | Error | undefined;

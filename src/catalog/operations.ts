@@ -203,10 +203,7 @@ export interface ScheduledQueryDeleted extends OperationOf<'scheduled-query-dele
 }
 
 export type ScheduledQueryOperation =
-  | ScheduledQueryCreated
-  | ScheduledQuerySwitched
-  | ScheduledQueryRan
-  | ScheduledQueryDeleted;
+  ScheduledQueryCreated | ScheduledQuerySwitched | ScheduledQueryRan | ScheduledQueryDeleted;
 
 /** Creates an alert or a recording rule, or replaces the one with its name. */
 export interface RuleDefined extends OperationOf<'rule-defined'> {

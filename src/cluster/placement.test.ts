@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { ShardId } from '../base/brand.ts';
 import { placeOwners, placeShards } from './placement.ts';
@@ -9,8 +9,8 @@ const members = fc.uniqueArray(fc.string({ minLength: 1, maxLength: 8 }), {
 });
 const shards = fc.integer({ min: 1, max: 64 });
 
-test('every shard has an owner, and no member has two more than another', () => {
-  fc.assert(
+test('every shard has an owner, and no member has two more than another', async () => {
+  await fc.assert(
     fc.property(shards, members, (count, names) => {
       const placed = placeShards(count, names);
       expect(placed.size).toBe(count);
@@ -20,8 +20,8 @@ test('every shard has an owner, and no member has two more than another', () => 
   );
 });
 
-test('the order in which members are named makes no difference', () => {
-  fc.assert(
+test('the order in which members are named makes no difference', async () => {
+  await fc.assert(
     fc.property(shards, members, (count, names) => {
       expect(placeShards(count, names.toReversed())).toEqual(placeShards(count, names));
     }),
@@ -47,8 +47,8 @@ const sumsOf = (names: readonly string[], loadList: readonly number[], owners: r
     loadList.reduce((sum, load, shard) => sum + (owners[shard] === name ? load : 0), 0),
   );
 
-test('owners share the load, and then stay who they are', () => {
-  fc.assert(
+test('owners share the load, and then stay who they are', async () => {
+  await fc.assert(
     fc.property(loads, members, fc.nat(), (loadList, names, seed) => {
       const before = loadList.map((_, shard) => names[(seed * (shard + 7)) % (names.length + 1)]!);
       const owners = ownersOf(names, loadList, before);

@@ -43,7 +43,7 @@ function hosts(rows: number, columns = ['host', 'value']) {
     rows,
     fill(column, name, from, count) {
       if (name === 'value') for (let i = 0; i < count; i++) column.doubles[i] = from + i;
-      for (let i = 0; name === 'host' && i < count; ) {
+      for (let i = 0; name === 'host' && i < count;) {
         const host = hostOf(from + i);
         const until = i;
         while (i < count && hostOf(from + i) === host) i += 1;

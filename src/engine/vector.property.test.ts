@@ -4,7 +4,7 @@
  */
 
 import { tmpdir } from 'node:os';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { scaled } from '../../test/harness/scale.ts';
 import {
@@ -72,41 +72,37 @@ const table = anyType.chain((type) =>
 describe('vectors', () => {
   test('carry every value of every type', async () => {
     let number = 0;
-    const property = fc.asyncProperty(
-      table,
-      fc.integer({ min: 1, max: 30 }),
-      async (rows, times) => {
-        number += 1;
-        const { type, values } = rows;
-        engine.registerFunction(
-          perRow<[bigint]>({
-            name: `give_${number}`,
-            parameters: ['bigint'],
-            result: type,
-            nulls: 'propagate',
-            apply: (i) => values[Number(i) % values.length]!,
-          }),
-        );
-        engine.registerFunction(
-          perRow<[VectorValue]>({
-            name: `pass_${number}`,
-            parameters: [type],
-            result: type,
-            nulls: 'called',
-            apply: (value) => value,
-          }),
-        );
-        const count = values.length * times;
-        const result = await readRows(
-          engine,
-          `SELECT pass_${number}(give_${number}(i)) FROM range(${count}) t(i)`,
-        );
-        expect(result).toHaveLength(count);
-        expect(result.map(([value]) => value)).toEqual(
-          Array.from({ length: count }, (_, i) => values[i % values.length]),
-        );
-      },
-    );
+    const property = fc.property(table, fc.integer({ min: 1, max: 30 }), async (rows, times) => {
+      number += 1;
+      const { type, values } = rows;
+      engine.registerFunction(
+        perRow<[bigint]>({
+          name: `give_${number}`,
+          parameters: ['bigint'],
+          result: type,
+          nulls: 'propagate',
+          apply: (i) => values[Number(i) % values.length]!,
+        }),
+      );
+      engine.registerFunction(
+        perRow<[VectorValue]>({
+          name: `pass_${number}`,
+          parameters: [type],
+          result: type,
+          nulls: 'called',
+          apply: (value) => value,
+        }),
+      );
+      const count = values.length * times;
+      const result = await readRows(
+        engine,
+        `SELECT pass_${number}(give_${number}(i)) FROM range(${count}) t(i)`,
+      );
+      expect(result).toHaveLength(count);
+      expect(result.map(([value]) => value)).toEqual(
+        Array.from({ length: count }, (_, i) => values[i % values.length]),
+      );
+    });
     await fc.assert(property, { numRuns: scaled(40) });
   });
 });

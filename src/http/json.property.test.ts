@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { ServiceError } from '../base/errors.ts';
 import { isJsonObject, type JsonValue, parseJson, stringifyExact } from './json.ts';
@@ -16,8 +16,8 @@ function refusal(source: Uint8Array | string): string {
 }
 
 describe('parseJson()', () => {
-  test('agrees with JSON.parse wherever that is exact', () => {
-    fc.assert(
+  test('agrees with JSON.parse wherever that is exact', async () => {
+    await fc.assert(
       fc.property(fc.json(), fc.constantFrom(0, 1), (text, spaces) => {
         const spaced = JSON.stringify(JSON.parse(text), undefined, spaces);
         expect(rounded(parseJson(encoder.encode(spaced)))).toEqual(JSON.parse(spaced));
@@ -25,8 +25,8 @@ describe('parseJson()', () => {
     );
   });
 
-  test('gives the same from both of its parsers', () => {
-    fc.assert(
+  test('gives the same from both of its parsers', async () => {
+    await fc.assert(
       fc.property(fc.json({ stringUnit: 'binary' }), (text) => {
         // The exponent keeps the text away from JSON.parse.
         expect(rounded(parseJson(`[1e0,${text}]`))).toEqual([1, JSON.parse(text)]);
@@ -34,8 +34,8 @@ describe('parseJson()', () => {
     );
   });
 
-  test('keeps every digit of an integer', () => {
-    fc.assert(
+  test('keeps every digit of an integer', async () => {
+    await fc.assert(
       fc.property(fc.bigInt({ min: -(1n << 63n), max: (1n << 64n) - 1n }), (value) => {
         const parsed = parseJson(`{"Version": ${value}}`) as { Version: number | bigint };
         expect(BigInt(parsed.Version)).toBe(value);
@@ -109,7 +109,7 @@ describe('parseJson()', () => {
 });
 
 describe('stringifyExact()', () => {
-  test('writes what parseJson reads back', () => {
+  test('writes what parseJson reads back', async () => {
     const json = fc.letrec<{ value: JsonValue }>((tie) => ({
       value: fc.oneof(
         { maxDepth: 4 },
@@ -123,7 +123,7 @@ describe('stringifyExact()', () => {
         fc.dictionary(fc.string(), tie('value'), { noNullPrototype: true }),
       ),
     })).value;
-    fc.assert(
+    await fc.assert(
       fc.property(json, (value) => {
         expect(parseJson(stringifyExact(value))).toEqual(normal(value));
       }),

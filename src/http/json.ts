@@ -15,13 +15,7 @@ import { JSON_DEPTH_MAX, JSON_VALUES_MAX } from '../base/limits/requests.ts';
 import { type JsonBuilder, readJsonAs } from '../base/text/json-reader.ts';
 
 export type JsonValue =
-  | null
-  | boolean
-  | number
-  | bigint
-  | string
-  | readonly JsonValue[]
-  | JsonObject;
+  null | boolean | number | bigint | string | readonly JsonValue[] | JsonObject;
 
 export interface JsonObject {
   readonly [member: string]: JsonValue | undefined;

@@ -30,6 +30,7 @@ export function beginsHttp2(packet: Buffer): boolean {
 export function rejectHttp2(socket: Socket, packet: Buffer): void {
   const cancel = systemTimers.after(REQUEST_HEADERS_MS_MAX, () => socket.destroy());
   const [readable, writable] = [new PassThrough(), new PassThrough()];
+  // @ts-expect-error Node accepts a pair of its own streams, but its types list only web streams.
   const connection = Duplex.from({ readable, writable }).on('error', () => socket.destroy());
   socket.once('close', () => {
     cancel();

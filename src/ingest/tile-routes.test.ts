@@ -1,5 +1,5 @@
 /** Checks that routes, including remembered ones, always agree with the tile index. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { GenerationId, Nanos, TableId, TileId } from '../base/brand.ts';
 import { TileIndex } from '../tiles/api.ts';
@@ -54,9 +54,9 @@ function found(routes: TileRoutes, space: bigint, time: bigint): number {
   return routes.find(coordinate, halves[0]!, halves[1]!).id;
 }
 
-test('every point is routed to the same tile as by the index, in any order', () => {
+test('every point is routed to the same tile as by the index, in any order', async () => {
   const point = fc.tuple(fc.bigInt({ min: 0n, max: SPACE_MAX }), fc.bigInt({ min: MIN, max: MAX }));
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(cut, { maxLength: 12, size: 'max' }),
       fc.array(fc.oneof(point, fc.nat()), { maxLength: 200, size: 'max' }),

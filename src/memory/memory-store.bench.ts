@@ -2,7 +2,7 @@
  * Measures writing and reading 100-row batches of ten doubles, in time order, over a thousand
  * series.
  */
-import { bench, describe } from 'vitest';
+import { test } from 'vitest';
 import type { GenerationId, Nanos, ShardId, TableId } from '../base/brand.ts';
 import { InMemoryLogs } from '../substrate/wal/api.ts';
 import { createMemoryStore, type MemoryStore, TileCursor, TileReader, WriteBatch } from './api.ts';
@@ -50,17 +50,13 @@ for (let i = 0; i < SERIES; i++) {
 await writeRounds(filled, 0, 500);
 let rounds = 500;
 
-describe('the memory store, 500,000 rows × 10 doubles', () => {
-  bench(
-    'write 100,000 rows',
-    async () => {
-      await writeRounds(filled, rounds, rounds + 100);
-      rounds += 100;
-    },
-    { iterations: 10, warmupIterations: 2 },
-  );
+test('the memory store, 500,000 rows × 10 doubles', async ({ bench }) => {
+  await bench('write 100,000 rows', async () => {
+    await writeRounds(filled, rounds, rounds + 100);
+    rounds += 100;
+  }).run({ iterations: 10, warmupIterations: 2 });
 
-  bench('read 500,000 rows through a cursor', () => {
+  await bench('read 500,000 rows through a cursor', () => {
     const snapshot = filled.snapshot(TILE, {
       fromTime: 0n as Nanos,
       untilTime: ((390_000_000n << 32n) + 500n) as Nanos,
@@ -74,5 +70,5 @@ describe('the memory store, 500,000 rows × 10 doubles', () => {
         cursor.readCells(4 + measure, out, nulls);
     }
     snapshot.release();
-  });
+  }).run();
 });

@@ -1,5 +1,5 @@
 import { deserialize, serialize } from 'node:v8';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { scaled } from '../../test/harness/scale.ts';
 import {
@@ -107,7 +107,7 @@ const sizes = [
 describe('the memory store', () => {
   it.each(sizes)('matches the model, and its snapshots never change (%o)', async (size) => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         arbitraryBatches(size),
         fc.integer({ min: 1, max: 60 }),
         async (batches, rowsMax) => {
@@ -133,7 +133,7 @@ describe('the memory store', () => {
 
   it('rebuilds the same rows from its WAL, and continues from there', async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         arbitraryBatches(sizes[0]!),
         arbitraryBatches(sizes[0]!),
         async (before, after) => {
@@ -158,7 +158,7 @@ describe('the memory store', () => {
 
   it('reproduces the rows of another store, in the requested columns', async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         arbitraryBatches(sizes[0]!),
         fc.uniqueArray(fc.integer({ min: 0, max: COLUMNS - 1 })),
         fc.integer({ min: -5, max: 12 }),
@@ -198,41 +198,37 @@ describe('the memory store', () => {
       measureNames: fc.option(fc.subarray(['cpu', 'memory']), { nil: undefined }),
     });
     await fc.assert(
-      fc.asyncProperty(
-        arbitraryBatches(sizes[0]!),
-        fc.array(request),
-        async (batches, requests) => {
-          const log = new HandLog();
-          const store = await openStore(log);
-          const model = new MemoryModel();
-          for (const rows of batches) await writeBoth(store, log, model, rows);
-          for (const { fromTime, untilTime, hosts, regions, measureNames } of requests) {
-            const dimensions = new Map<number, readonly string[]>();
-            if (hosts !== undefined) dimensions.set(0, hosts);
-            if (regions !== undefined) dimensions.set(1, regions);
-            const snapshot = store.snapshot(TILE, {
-              fromTime: fromTime as Nanos,
-              untilTime: untilTime as Nanos,
-              dimensions,
-              ...(measureNames === undefined ? {} : { measureNames }),
-            });
-            const dimensionOf = (row: ModelRow, id: number): string | undefined =>
-              row.series.dimensions.find((dimension) => dimension.id === id)?.value;
-            const matches = (row: ModelRow): boolean =>
-              row.time >= fromTime &&
-              row.time < untilTime &&
-              (hosts?.includes(dimensionOf(row, 0)!) ?? true) &&
-              (regions?.includes(dimensionOf(row, 1)!) ?? true) &&
-              (measureNames?.includes(row.series.measureName) ?? true);
-            expect(textsOf(store, snapshot)).toEqual(model.texts(matches));
-            const times = readRows(store.slabs, snapshot.descriptor).map((row) => row.time);
-            times.sort((a, b) => (a < b ? -1 : 1));
-            expect(snapshot.statistics.minTime).toBe(times[0]);
-            expect(snapshot.statistics.maxTime).toBe(times.at(-1));
-            snapshot.release();
-          }
-        },
-      ),
+      fc.property(arbitraryBatches(sizes[0]!), fc.array(request), async (batches, requests) => {
+        const log = new HandLog();
+        const store = await openStore(log);
+        const model = new MemoryModel();
+        for (const rows of batches) await writeBoth(store, log, model, rows);
+        for (const { fromTime, untilTime, hosts, regions, measureNames } of requests) {
+          const dimensions = new Map<number, readonly string[]>();
+          if (hosts !== undefined) dimensions.set(0, hosts);
+          if (regions !== undefined) dimensions.set(1, regions);
+          const snapshot = store.snapshot(TILE, {
+            fromTime: fromTime as Nanos,
+            untilTime: untilTime as Nanos,
+            dimensions,
+            ...(measureNames === undefined ? {} : { measureNames }),
+          });
+          const dimensionOf = (row: ModelRow, id: number): string | undefined =>
+            row.series.dimensions.find((dimension) => dimension.id === id)?.value;
+          const matches = (row: ModelRow): boolean =>
+            row.time >= fromTime &&
+            row.time < untilTime &&
+            (hosts?.includes(dimensionOf(row, 0)!) ?? true) &&
+            (regions?.includes(dimensionOf(row, 1)!) ?? true) &&
+            (measureNames?.includes(row.series.measureName) ?? true);
+          expect(textsOf(store, snapshot)).toEqual(model.texts(matches));
+          const times = readRows(store.slabs, snapshot.descriptor).map((row) => row.time);
+          times.sort((a, b) => (a < b ? -1 : 1));
+          expect(snapshot.statistics.minTime).toBe(times[0]);
+          expect(snapshot.statistics.maxTime).toBe(times.at(-1));
+          snapshot.release();
+        }
+      }),
       { numRuns: scaled(40) },
     );
   });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Database } from '../../test/differential/database.ts';
 import { scaled } from '../../test/harness/scale.ts';
@@ -116,7 +116,7 @@ const updates = fc.constantFrom(...SCALARS, 'MULTI', 'MULTI', 'MULTI', 'MULTI').
 
 test('an UPDATE is accepted exactly if a write of the resulting row is', async () => {
   const outcomes = new Set<boolean>();
-  const property = fc.asyncProperty(updates, async ({ measure, columns, assignments }) => {
+  const property = fc.property(updates, async ({ measure, columns, assignments }) => {
     const host = `h${++hosts}`;
     // With a time of its own, each case reads only its own tile.
     database.world.clock.advance(1000);

@@ -105,30 +105,14 @@ export interface ResultRef {
 export type Arithmetic = '+' | '-' | '*' | '/' | '%';
 
 export type NumberFunction =
-  | 'abs'
-  | 'ceil'
-  | 'floor'
-  | 'sqrt'
-  | 'trunc'
-  | 'square'
-  | Transcendental;
+  'abs' | 'ceil' | 'floor' | 'sqrt' | 'trunc' | 'square' | Transcendental;
 
 /**
  * The functions whose last bit may differ between JavaScript and SQL. Each is named like its method
  * of `Math`.
  */
 type Transcendental =
-  | 'exp'
-  | 'log'
-  | 'log2'
-  | 'log10'
-  | 'cbrt'
-  | 'sin'
-  | 'cos'
-  | 'tan'
-  | 'asin'
-  | 'acos'
-  | 'atan';
+  'exp' | 'log' | 'log2' | 'log10' | 'cbrt' | 'sin' | 'cos' | 'tan' | 'asin' | 'acos' | 'atan';
 
 /** Functions of two doubles. `greatest` and `least` also take integers, and fail for NaN. */
 export type PairFunction = 'greatest' | 'least' | 'atan2' | 'pow';

@@ -1,6 +1,6 @@
 /** Tests that fragments cover each row once, and that overlapping sources stay together. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { GenerationId, Nanos, TableId } from '../base/brand.ts';
 import type { SnapshotDescriptor } from '../memory/api.ts';
@@ -71,8 +71,8 @@ const slicesOf = (parts: readonly Fragment[]): readonly string[] =>
 
 const sizes = fc.array(fc.integer({ min: 1, max: 1024 }), { minLength: 1, maxLength: 40 });
 
-test('the parts have each slice once, and whole contests', () => {
-  fc.assert(
+test('the parts have each slice once, and whole contests', async () => {
+  await fc.assert(
     fc.property(
       fc.array(sizes, { minLength: 1, maxLength: 6 }),
       fc.boolean(),

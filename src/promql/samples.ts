@@ -122,7 +122,7 @@ export class Samples {
     let end = from;
     while (end < until && times[end]! < times[from - 1]!) end++;
     const run = lanes.map((lane) => lane.slice(from, end));
-    for (let own = from - 1, other = end - from - 1; other >= 0; ) {
+    for (let own = from - 1, other = end - from - 1; other >= 0;) {
       const to = own + other + 1;
       const isOwn = own >= 0 && times[own]! > run[0]![other]!;
       for (let lane = 0; lane < lanes.length; lane++)

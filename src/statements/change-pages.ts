@@ -71,7 +71,7 @@ export class ChangePages implements PageSource {
   }
 
   async *#pages(request: PageRequest): AsyncGenerator<Uint8Array> {
-    for (let isLast = false; !isLast; ) {
+    for (let isLast = false; !isLast;) {
       this.#cancelling.signal.throwIfAborted();
       const page = await this.#source.page(request);
       isLast = page.last;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { scaled } from '../../test/harness/scale.ts';
 import { history, play, space, TABLE, time } from '../../test/support/models/tile-history.ts';
@@ -64,9 +64,9 @@ function throughSnapshot(index: TileIndex): TileIndex {
 }
 
 describe('an index with manifests', () => {
-  test('has the same tiles for every range once they are loaded, and throws otherwise', () => {
+  test('has the same tiles for every range once they are loaded, and throws otherwise', async () => {
     let refusals = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(history, rounds, space, time, (steps, all, x, t) => {
         const { before, index, load } = offloaded(steps, all);
         const ranges = [{}, { timeLo: t as Nanos }, { spaceLo: x, spaceHi: x + 1n }];
@@ -85,8 +85,8 @@ describe('an index with manifests', () => {
     expect(refusals).toBeGreaterThan(scaled(50));
   });
 
-  test('finds either a resident tile or a manifest for each point', () => {
-    fc.assert(
+  test('finds either a resident tile or a manifest for each point', async () => {
+    await fc.assert(
       fc.property(history, rounds, (steps, all) => {
         const { before, index } = offloaded(steps, all);
         for (const tile of before.within(TABLE)) {
@@ -100,8 +100,8 @@ describe('an index with manifests', () => {
     );
   });
 
-  test('has the right totals for each range of consecutive manifests', () => {
-    fc.assert(
+  test('has the right totals for each range of consecutive manifests', async () => {
+    await fc.assert(
       fc.property(history, rounds, (steps, all) => {
         const { before, index } = offloaded(steps, all);
         const ranges = coalesced(index.entries(TABLE).manifests);
@@ -114,8 +114,8 @@ describe('an index with manifests', () => {
     );
   });
 
-  test('is as before when they have been inlined, in any order', () => {
-    fc.assert(
+  test('is as before when they have been inlined, in any order', async () => {
+    await fc.assert(
       fc.property(history, rounds, fc.boolean(), (steps, all, isReversed) => {
         const { before, index, load } = offloaded(steps, all);
         const manifests = [...index.manifests.values()];
@@ -132,8 +132,8 @@ describe('an index with manifests', () => {
     );
   });
 
-  test('names every object exactly once, directly or through a manifest', () => {
-    fc.assert(
+  test('names every object exactly once, directly or through a manifest', async () => {
+    await fc.assert(
       fc.property(history, rounds, (steps, all) => {
         const { before, index, store } = offloaded(steps, all);
         const named = [...filesNamedIn(JSON.parse(JSON.stringify(tileIndexToJson(index))))];

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { newObject } from '../../test/support/models/tile-history.ts';
 import type { Nanos } from '../base/brand.ts';
@@ -60,9 +60,9 @@ function matches({ time, measureName, dimensions }: Row, predicate: RowBounds): 
 }
 
 describe('canHold', () => {
-  test('never prunes an object that has a matching row', () => {
+  test('never prunes an object that has a matching row', async () => {
     const rows = fc.array(row, { minLength: 1, maxLength: 4 });
-    fc.assert(
+    await fc.assert(
       fc.property(rows, fc.nat({ max: 3 }), predicate, (rows, few, predicate) => {
         const object = objectOf(rows, few);
         if (rows.some((one) => matches(one, predicate))) {
@@ -73,8 +73,8 @@ describe('canHold', () => {
     );
   });
 
-  test('is exact for an object with one row', () => {
-    fc.assert(
+  test('is exact for an object with one row', async () => {
+    await fc.assert(
       fc.property(row, predicate, (row, predicate) => {
         fc.pre(predicate.fromTime < predicate.untilTime);
         expect(canHold(objectOf([row], 1), predicate)).toBe(matches(row, predicate));
@@ -100,8 +100,8 @@ describe('canHold', () => {
 });
 
 describe('spaceRangesOf', () => {
-  test('returns one range per key, in ascending order and without duplicates', () => {
-    fc.assert(
+  test('returns one range per key, in ascending order and without duplicates', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.string()), (keys) => {
         const ranges = spaceRangesOf(keys);
         for (const key of keys) {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { history, play, TABLE } from '../../test/support/models/tile-history.ts';
 import type { TileId } from '../base/brand.ts';
@@ -10,9 +10,9 @@ import type { TileIndex } from './tile-index.ts';
 const lastTilesOf = (index: TileIndex) =>
   index.within(TABLE).filter(({ rectangle }) => rectangle.timeHi === WHOLE_PLANE.timeHi);
 
-test('stripes of any history end in one tile, and every point and object keeps a tile', () => {
+test('stripes of any history end in one tile, and every point and object keeps a tile', async () => {
   let ends = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(history, (steps) => {
       let { index } = play(steps);
       const objects = index.within(TABLE).flatMap(storedIn).length;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { history, newObject, OTHER, play, TABLE } from '../../test/support/models/tile-history.ts';
 import type { Nanos, TableId, TileId } from '../base/brand.ts';
@@ -26,8 +26,8 @@ const halves = TileIndex.empty
   });
 
 describe('the tile index as JSON', () => {
-  test('survives a round trip through a string', () => {
-    fc.assert(
+  test('survives a round trip through a string', async () => {
+    await fc.assert(
       fc.property(history, (steps) => {
         const { index } = play(steps);
         const again = tileIndexFromJson(throughText(tileIndexToJson(index)));

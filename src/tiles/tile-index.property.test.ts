@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
   history,
@@ -31,8 +31,8 @@ function checkedHeight(tree: TileTree): number {
 }
 
 describe('TileIndex', () => {
-  test('matches a plain list of tiles after the same changes', () => {
-    fc.assert(
+  test('matches a plain list of tiles after the same changes', async () => {
+    await fc.assert(
       fc.property(history, (steps) => {
         const { index, model } = play(steps);
         expect(byId(index.within(TABLE))).toEqual(byId(model));
@@ -47,8 +47,8 @@ describe('TileIndex', () => {
     );
   });
 
-  test('covers the plane without overlap', () => {
-    fc.assert(
+  test('covers the plane without overlap', async () => {
+    await fc.assert(
       fc.property(history, fc.array(fc.tuple(space, time)), (steps, points) => {
         const { index } = play(steps);
         const tiles = index.within(TABLE);
@@ -66,8 +66,8 @@ describe('TileIndex', () => {
     );
   });
 
-  test('finds for a range exactly the tiles that share a point with it', () => {
-    fc.assert(
+  test('finds for a range exactly the tiles that share a point with it', async () => {
+    await fc.assert(
       fc.property(history, sorted(space), sorted(time), (steps, [x1, x2], [t1, t2]) => {
         const { index, model } = play(steps);
         const range: Rectangle = {
@@ -82,8 +82,8 @@ describe('TileIndex', () => {
     );
   });
 
-  test('returns the tiles at one point in space in ascending time order', () => {
-    fc.assert(
+  test('returns the tiles at one point in space in ascending time order', async () => {
+    await fc.assert(
       fc.property(history, space, (steps, x) => {
         const tiles = play(steps).index.within(TABLE, { spaceLo: x, spaceHi: x + 1n });
         const ends = tiles.map(({ rectangle }) => rectangle.timeHi);
@@ -92,8 +92,8 @@ describe('TileIndex', () => {
     );
   });
 
-  test('keeps every run of cuts balanced', () => {
-    fc.assert(
+  test('keeps every run of cuts balanced', async () => {
+    await fc.assert(
       fc.property(history, (steps) => {
         checkedHeight(play(steps).index.trees.get(TABLE)!);
       }),

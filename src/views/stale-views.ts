@@ -117,7 +117,7 @@ export class StaleViews {
     const throttled = () => [...this.#waiting].filter(([, { wasThrottled }]) => wasThrottled);
     // The cause of a failure may have been removed, and pauses follow the real time.
     for (const [id, waiting] of this.#waiting) this.#waiting.set(id, { ...waiting, dueMs: 0 });
-    for (let rounds = 0; rounds < SETTLE_ROUNDS_MAX; ) {
+    for (let rounds = 0; rounds < SETTLE_ROUNDS_MAX;) {
       const commits = this.#commits;
       await maintain();
       for (const [id, waiting] of throttled()) this.#waiting.set(id, { ...waiting, dueMs: 0 });

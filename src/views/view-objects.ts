@@ -78,7 +78,7 @@ export function viewObjects(options: ViewObjectsOptions): ViewObjects {
     retire: (objects) => scheduler.retire(objects),
     async write(view, rows, onWritten) {
       const timeAt = positionsOf(view, 'time')[0]!;
-      for (let from = 0; from < rows.length; ) {
+      for (let from = 0; from < rows.length;) {
         const end = await endOfTile(view, rows[from]![timeAt] as Nanos);
         let until = from;
         while (until < rows.length && (rows[until]![timeAt] as Nanos) < end) until++;

@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { type Datum, paginateQuery, type Type } from '@aws-sdk/client-timestream-query';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { needs } from '../harness/needs.ts';
 import { scaled } from '../harness/scale.ts';
@@ -158,7 +158,7 @@ describe('Arrow and Parquet readers', needs('python'), () => {
   });
 
   test('get the same values as JSON clients', async () => {
-    const lists = fc.sample(fc.array(expression, { minLength: 2, maxLength: 5 }), {
+    const lists = await fc.sample(fc.array(expression, { minLength: 2, maxLength: 5 }), {
       numRuns: scaled(25),
       seed: testSeed,
     });

@@ -9,7 +9,7 @@ import { pythonPackages } from '../support/clients/installed-tools.ts';
 import { sharedTessera } from '../support/servers/shared-tessera.ts';
 import { rowsOf } from '../support/sql/rows.ts';
 
-const PACKAGES = ['dbt-core==1.10.23', 'dbt-trino==1.10.6'];
+const PACKAGES = ['dbt-core==1.12.0', 'dbt-trino==1.11.0'];
 
 const server = sharedTessera();
 const rows = (sql: string) => rowsOf(server.query, sql);

@@ -11,9 +11,9 @@ const PYTHON_PACKAGES = ['opentelemetry-exporter-otlp==1.46.2', 'opentelemetry-s
 const JSON_EXPORTER = '@opentelemetry/exporter-metrics-otlp-http';
 const PROTOBUF_EXPORTER = '@opentelemetry/exporter-metrics-otlp-proto';
 const NODE_PACKAGES = [
-  '@opentelemetry/sdk-metrics@3.1.2',
-  `${JSON_EXPORTER}@0.302.0`,
-  `${PROTOBUF_EXPORTER}@0.302.0`,
+  '@opentelemetry/sdk-metrics@3.2.0',
+  `${JSON_EXPORTER}@0.303.0`,
+  `${PROTOBUF_EXPORTER}@0.303.0`,
 ];
 const DELTA_GZIP = {
   OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE: 'delta',

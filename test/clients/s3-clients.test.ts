@@ -10,11 +10,11 @@ import { sharedTessera } from '../support/servers/shared-tessera.ts';
 
 /** These versions fit together. */
 const PACKAGES = [
-  'boto3==1.43.117',
-  'aiobotocore==3.10.0',
-  's3fs==2026.9.0',
-  'duckdb==1.5.5',
-  'duckdb-extension-httpfs==1.5.5',
+  'boto3==1.45.11',
+  'aiobotocore==3.12.0',
+  's3fs==2027.1.0',
+  'duckdb==2.0.0',
+  'duckdb-extension-httpfs==2.0.0',
 ];
 const DEBIAN = '/usr/sbin:/usr/bin:/sbin:/bin';
 

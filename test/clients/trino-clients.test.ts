@@ -12,9 +12,9 @@ import {
 } from '../support/clients/installed-tools.ts';
 import { sharedTessera } from '../support/servers/shared-tessera.ts';
 
-const PYTHON_PACKAGES = ['trino==0.340.0', 'sqlalchemy==2.1.10', 'pandas==3.1.2'];
+const PYTHON_PACKAGES = ['trino==0.341.0', 'sqlalchemy==2.1.11', 'pandas==3.1.2'];
 const NODE_PACKAGE = 'trino-client@0.2.9';
-const GO_MODULE = 'github.com/trinodb/trino-go-client@v1.1.0';
+const GO_MODULE = 'github.com/trinodb/trino-go-client@v1.6.0';
 const JARS = {
   'trino-jdbc-479.jar': 'io.trino:trino-jdbc:479',
   'trino-cli-476-executable.jar': 'io.trino:trino-cli:476:jar:executable',

@@ -115,7 +115,7 @@ export async function shrink(
 ): Promise<ChoiceTree> {
   const tried = new Set<string>();
   let best = start;
-  for (let isImproved = true; isImproved; ) {
+  for (let isImproved = true; isImproved;) {
     isImproved = false;
     const { length } = textOf(best);
     for (const candidate of simplifications(best)) {

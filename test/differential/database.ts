@@ -508,7 +508,7 @@ export class Database {
     const request = { sql, caller: OWNER, maxRows: undefined, clientToken: undefined };
     const pages: string[] = [];
     try {
-      for (let nextToken: string | undefined; ; ) {
+      for (let nextToken: string | undefined; ;) {
         const page = await service.query({
           ...request,
           nextToken,

@@ -236,7 +236,7 @@ class Run {
     let tokens = tokensOf(sql);
     let tries = SHRINK_TRIES_MAX;
     for (let size = tokens.length >> 1; size >= 1; size >>= 1) {
-      for (let at = 0; at < tokens.length && tries > 0; ) {
+      for (let at = 0; at < tokens.length && tries > 0;) {
         const shorter = tokens.toSpliced(at, size);
         tries--;
         const text = shorter.join('');

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { arranged, SUITE_FILES, WAITING_FILES } from './file-order.ts';
 
@@ -12,8 +12,8 @@ test('the listed files exist', () => {
   expect(LISTED.filter((path) => !existsSync(path))).toEqual([]);
 });
 
-test('each file runs exactly once', () => {
-  fc.assert(
+test('each file runs exactly once', async () => {
+  await fc.assert(
     fc.property(fc.shuffledSubarray([...LISTED, ...'abcdefgh']), (paths) => {
       expect(orderOf(paths).toSorted()).toEqual(paths.toSorted());
     }),

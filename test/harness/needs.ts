@@ -24,8 +24,8 @@ const REQUIREMENTS = {
   'request-threads': ['a Node.js that can move sockets between threads', canPostSockets],
   zstd: ['a Node.js with built-in Zstandard', () => zstdEncoder() !== undefined],
   python: [
-    'Python 3.11 with pip',
-    () => runs('python3', '-c', 'import pip, sys; sys.exit(sys.version_info < (3, 11))'),
+    'Python 3.14 with pip',
+    () => runs('python3', '-c', 'import pip, sys; sys.exit(sys.version_info < (3, 14))'),
   ],
   go: ['Go', () => runs('go', 'version')],
   maven: ['Java and Maven', () => runs('mvn', '-version')],

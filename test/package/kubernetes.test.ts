@@ -9,7 +9,7 @@ import { environmentName, OPTIONS } from '../../src/host/config/options.ts';
 import { needs } from '../harness/needs.ts';
 import { installed, QUICK_GO_BUILD, runInstaller } from '../support/clients/installed-tools.ts';
 
-const KUSTOMIZE = 'sigs.k8s.io/kustomize/kustomize/v5@v5.8.2';
+const KUSTOMIZE = 'sigs.k8s.io/kustomize/kustomize/v5@v5.8.3';
 
 interface Named {
   readonly name: string;

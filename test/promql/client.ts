@@ -91,7 +91,7 @@ export async function seriesIn(response: Response) {
 
 function fieldsOf(message: Buffer, field: number): Buffer[] {
   const found: Buffer[] = [];
-  for (let at = 0; at < message.length; ) {
+  for (let at = 0; at < message.length;) {
     const number = message[at++]! >> 3;
     let length = 0;
     for (let shift = 0; ; shift += 7) {

@@ -558,7 +558,7 @@ class Simulation {
     this.#ground.clock.advance(3_600_000);
     for (const model of this.#models.values()) model.passTime(this.#now);
     // The sealer abandons some compactions, and the tile's further tasks then wait for a retry.
-    for (let abandoned = -1; abandoned < this.report.memory.abandonedCompactions; ) {
+    for (let abandoned = -1; abandoned < this.report.memory.abandonedCompactions;) {
       abandoned = this.report.memory.abandonedCompactions;
       await this.#settle();
     }

@@ -112,7 +112,7 @@ const CRASHING_KINDS = Object.keys(STATEMENTS).filter(
 /** Not every step sends a statement that can be interrupted, so this tries until one does. */
 const crash: Step = async (context) => {
   const isRewrite = !context.oneIn(3);
-  for (let hasCrashed = false; !hasCrashed; ) {
+  for (let hasCrashed = false; !hasCrashed;) {
     await ensureTables(context);
     const kind = context.pick(
       CRASHING_KINDS.filter((each) => REWRITING_KINDS.includes(each) === isRewrite),

@@ -16,7 +16,7 @@ const NOISE_BYTES = 100_000;
 
 /** Bytes of live objects on the heap, and of the live buffers outside it. */
 export function retainedBytes(): { readonly heap: number; readonly buffers: number } {
-  for (let [leastBytes, calm] = [Number.POSITIVE_INFINITY, 0]; calm < CALM_COLLECTIONS; ) {
+  for (let [leastBytes, calm] = [Number.POSITIVE_INFINITY, 0]; calm < CALM_COLLECTIONS;) {
     collectGarbage();
     const { heapUsed, arrayBuffers } = process.memoryUsage();
     calm = heapUsed + arrayBuffers < leastBytes - NOISE_BYTES ? 0 : calm + 1;

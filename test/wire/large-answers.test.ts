@@ -89,7 +89,7 @@ test('a slow client gets its page intact while others fetch all later pages', as
   // The responses are larger than the socket buffers of one connection.
   const slow = slowReader(secondToken, 16);
   await new Promise((resolve) => setTimeout(resolve, 500));
-  for (let token = second.NextToken; token !== undefined; ) token = (await pageOf(token)).NextToken;
+  for (let token = second.NextToken; token !== undefined;) token = (await pageOf(token)).NextToken;
   const pages = await slow.read();
   expect(pages.length).toBe(16);
   for (const page of pages) expectWhole(page, firstOf(second));

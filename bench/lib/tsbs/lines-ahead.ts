@@ -34,7 +34,7 @@ function prepare({ scope, fromMs, lines, taken }: Order): void {
   let prepared = 0;
   const rows = cpuRows(scope, fromMs);
   for (const text of batches(rows, { count: lines, write: lineOf, separator: '' })) {
-    for (let consumed = Atomics.load(taken, 0); prepared - consumed >= AHEAD_MAX; ) {
+    for (let consumed = Atomics.load(taken, 0); prepared - consumed >= AHEAD_MAX;) {
       Atomics.wait(taken, 0, consumed);
       consumed = Atomics.load(taken, 0);
     }

@@ -175,7 +175,7 @@ export class Tessera implements System {
   /** Waits until the object cache has stopped growing. */
   async settle(): Promise<void> {
     let before = -1;
-    for (let bytes = 0; bytes !== before; ) {
+    for (let bytes = 0; bytes !== before;) {
       before = bytes;
       await sleep(DECODING_MS_MAX);
       bytes = await this.metric('tessera_memory_brought_bytes');

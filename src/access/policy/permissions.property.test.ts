@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Facts } from './facts.ts';
 import { Permissions } from './permissions.ts';
@@ -29,7 +29,7 @@ const statement = fc
   .tuple(fc.constantFrom('Allow', 'Deny'), action, resource.chain(patternOf))
   .map(([Effect, Action, end]) => ({ Effect, Action, Resource: `arn:aws:timestream:*:*:${end}` }));
 
-test('whatever else policies say, an explicit deny wins', () => {
+test('whatever else policies say, an explicit deny wins', async () => {
   const asking = fc.tuple(action, resource).chain(([asked, wanted]) =>
     fc.record({
       asked: fc.constant(asked),
@@ -39,7 +39,7 @@ test('whatever else policies say, an explicit deny wins', () => {
       after: fc.array(statement),
     }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(asking, ({ asked, wanted, denied, before, after }) => {
       const deny = {
         Effect: 'Deny',
@@ -57,8 +57,8 @@ test('whatever else policies say, an explicit deny wins', () => {
   );
 });
 
-test('what no statement allows is not allowed', () => {
-  fc.assert(
+test('what no statement allows is not allowed', async () => {
+  await fc.assert(
     fc.property(fc.array(statement), action, resource, (statements, asked, wanted) => {
       const denying = statements.map((each) => ({ ...each, Effect: 'Deny' }));
       const policies = denying.map((Statement) => readPolicy(JSON.stringify({ Statement })));
@@ -69,7 +69,7 @@ test('what no statement allows is not allowed', () => {
   );
 });
 
-test('what is remembered of one request is right for the next', () => {
+test('what is remembered of one request is right for the next', async () => {
   const condition = fc.record(
     {
       StringEquals: fc.record({ 'aws:ResourceTag/team': fc.constantFrom('red', 'blue') }),
@@ -87,7 +87,7 @@ test('what is remembered of one request is right for the next', () => {
     team: fc.constantFrom('red', 'blue'),
     isSecure: fc.boolean(),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(conditional), fc.array(request), (statements, requests) => {
       const policies = statements.map((Statement) => readPolicy(JSON.stringify({ Statement })));
       const permissions = new Permissions(policies);

@@ -2,7 +2,7 @@
  * No body makes the readers of line protocol and remote write fail with an internal error, and
  * reading a body in slices gives the same result as reading it at once.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { requestOf } from '../../../test/support/clients/messages.ts';
 import { readBody } from '../../../test/support/components/line-reader.ts';
@@ -46,12 +46,12 @@ function checkSlices(open: Open, body: Buffer): void {
 }
 
 describe('line protocol', () => {
-  test('a mutated body is read or rejected', () => {
+  test('a mutated body is read or rejected', async () => {
     const sample =
       'm,a=b,c=d\\ e x=1.5,y=2i,s="a\\"\nb",t=true 1000\r\n# note\nn\\,m x=-1e3,x=4u\n';
     const bytes = fc.constantFrom(...Buffer.from('\\", =\n\r#1e.\0é'));
     const bodies = mutated([[...Buffer.from(sample)]], bytes);
-    fc.assert(
+    await fc.assert(
       fc.property(bodies, (body) => checkSlices(lines, Buffer.from(body))),
       FUZZ_RUNS,
     );
@@ -89,9 +89,9 @@ describe('remote write', () => {
   const series = Buffer.from([0x2a, 6, 0x0a, 2, 0, 1, 0x12, 0]);
   const byte = fc.oneof(fc.nat(255), fc.constantFrom(0, 0x0a, 0x12, 0x22, 0x2a, 0x80, 0xff));
 
-  test('a mutated body of version 1 is read or rejected', () => {
+  test('a mutated body of version 1 is read or rejected', async () => {
     const bodies = mutated([[...version1]], byte);
-    fc.assert(
+    await fc.assert(
       fc.property(bodies, (body) => checkSlices(samples, Buffer.from(body))),
       FUZZ_RUNS,
     );
@@ -101,7 +101,7 @@ describe('remote write', () => {
     const check = (body: readonly number[]) =>
       asVersion1(Buffer.from(body)).then((plain) => checkSlices(samples, plain), expectClientError);
     const bodies = mutated([[...symbols, ...series, ...series]], byte);
-    await fc.assert(fc.asyncProperty(bodies, check), FUZZ_RUNS);
+    await fc.assert(fc.property(bodies, check), FUZZ_RUNS);
   });
 
   test('a body of version 2 is converted in slices without losing a series', async () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { scaled } from '../../../test/harness/scale.ts';
 import { type ReadRecord, readBody } from '../../../test/support/components/line-reader.ts';
@@ -67,9 +67,9 @@ function printed({ measurement, tags, fields, time }: Point): string {
   return `${series.join(',')} ${values.join(',')} ${time}`;
 }
 
-test('lines that are printed from points are read as these points', () => {
+test('lines that are printed from points are read as these points', async () => {
   const points = fc.array(point, { maxLength: 20 });
-  fc.assert(
+  await fc.assert(
     fc.property(points, fc.constantFrom('\n', '\r\n', '\n\n'), (expected, separator) => {
       const { records, report } = readAll(Buffer.from(expected.map(printed).join(separator)));
       expect(report.errors).toEqual([]);
@@ -86,7 +86,7 @@ test('lines that are printed from points are read as these points', () => {
   );
 });
 
-test('whatever is sent, reading ends, and every line is a record, a fault or nothing', () => {
+test('whatever is sent, reading ends, and every line is a record, a fault or nothing', async () => {
   const syllable = fc.constantFrom(
     ...[',', '=', ' ', '\n', '\r', '"', '\\', '#', '\t', '.', '-', 'i', 'u', 'e', 't', 'm', 'v'],
     ...['1', '99', 'm v=1\n', 'm,a=b ', 'true', '\u00e9', '"x"', 'v=1'],
@@ -95,7 +95,7 @@ test('whatever is sent, reading ends, and every line is a record, a fault or not
     fc.array(syllable, { maxLength: 60 }).map((parts) => Buffer.from(parts.join(''))),
     fc.uint8Array({ maxLength: 200 }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(body, (bytes) => {
       const { records, report } = readAll(bytes);
       const lines = Buffer.from(bytes).toString('latin1').split('\n').length;
@@ -105,8 +105,8 @@ test('whatever is sent, reading ends, and every line is a record, a fault or not
   );
 });
 
-test('a line that is broken somewhere leaves the line behind it alone', () => {
-  fc.assert(
+test('a line that is broken somewhere leaves the line behind it alone', async () => {
+  await fc.assert(
     fc.property(
       point,
       fc.nat(),

@@ -144,7 +144,7 @@ export class LineReader extends ValueReader implements BodyReader {
     tokens.skipSpace();
     const first = batch.cellCount;
     const limit = tokens.at + LINE_FIELDS_BYTES_MAX;
-    for (let node = trie.root(); tokens.at <= limit; ) {
+    for (let node = trie.root(); tokens.at <= limit;) {
       let name = node.match(this.view, tokens.at);
       if (name !== undefined) tokens.at += name.length;
       else name = this.#otherName(node);

@@ -28,7 +28,7 @@ export async function hasLineWithoutTime(body: Uint8Array, encoding?: string): P
     throw error;
   }
   const tokens = new LineTokenizer(Buffer.from(lines.buffer, lines.byteOffset, lines.length));
-  for (let yieldAt = BODY_BYTES_PER_TURN; tokens.at < lines.length; ) {
+  for (let yieldAt = BODY_BYTES_PER_TURN; tokens.at < lines.length;) {
     const endsAfterFields = skipToTime(tokens) && tokens.word(1) === 0;
     if (endsAfterFields) return true;
     tokens.at = tokens.lineEnd() + 1;

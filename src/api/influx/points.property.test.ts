@@ -3,7 +3,7 @@
  * or in several, and wherever the rest of the point is by then. Kernels and SQL read the same.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { REFERENCE_HINT, withDatabase } from '../../../test/differential/database.ts';
 import { scaled } from '../../../test/harness/scale.ts';
@@ -74,7 +74,7 @@ const FIRST: Line = { host: 'a', second: 13, fields: { d: '1.5', n: '7i', s: '"x
 test('a point has the newest of each field, whenever its lines came', async () => {
   const steps = fc.array(step, { minLength: 2, maxLength: 12 });
   await fc.assert(
-    fc.asyncProperty(steps, async (all) => {
+    fc.property(steps, async (all) => {
       await withDatabase(async (database) => {
         const points = new Map<string, Fields>();
         for (const one of [[FIRST], ...all, [FIRST]]) {

@@ -4,15 +4,7 @@
  */
 
 export type ScalarType =
-  | 'string'
-  | 'bytes'
-  | 'bool'
-  | 'double'
-  | 'int64'
-  | 'sfixed64'
-  | 'fixed64'
-  | 'uint32'
-  | 'enum';
+  'string' | 'bytes' | 'bool' | 'double' | 'int64' | 'sfixed64' | 'fixed64' | 'uint32' | 'enum';
 
 export interface JsonField {
   readonly number: number;

@@ -1,5 +1,5 @@
 /** Tests how OTLP requests become records. Most are written as JSON, which is converted first. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { field } from '../../../test/support/clients/messages.ts';
 import { attributesOf, exportOf, gauge } from '../../../test/support/clients/otlp.ts';
@@ -339,14 +339,14 @@ describe('any body', async () => {
     }
   });
 
-  test('of mutated protobuf is read or rejected', () => {
+  test('of mutated protobuf is read or rejected', async () => {
     const byte = fc.oneof(fc.nat(255), fc.constantFrom(0, 0x0a, 0x12, 0x32, 0x3a, 0x80, 0xff));
     // Replacing bytes keeps the outer lengths valid, so that the inner decoders are reached.
     const replaced = fc
       .array(fc.tuple(fc.nat(protobuf.length - 1), byte), { minLength: 1, maxLength: 4 })
       .map((edits) => edits.reduce((all, [at, value]) => all.with(at, value), [...protobuf]));
     const bodies = fc.oneof(replaced, mutated([[...protobuf]], byte));
-    fc.assert(
+    await fc.assert(
       fc.property(bodies, (body) => checkSlices(Buffer.from(body))),
       FUZZ_RUNS,
     );
@@ -356,7 +356,7 @@ describe('any body', async () => {
     const bodies = mutated([[...json]], fc.constantFrom(...Buffer.from('{}[]",:-0e9.n\\é')));
     const check = (body: readonly number[]) =>
       protobufFromJson(Buffer.from(body)).then(checkSlices, expectClientError);
-    await fc.assert(fc.asyncProperty(bodies, check), FUZZ_RUNS);
+    await fc.assert(fc.property(bodies, check), FUZZ_RUNS);
   });
 
   test('of zeros is not taken for an empty request', () => {

@@ -57,7 +57,7 @@ export class MetricsReader implements BodyReader {
     const { sent } = writer;
     const points = this.#points;
     try {
-      for (let work = 0; work < bytes && writer.sent === sent && !points.isDone; ) {
+      for (let work = 0; work < bytes && writer.sent === sent && !points.isDone;) {
         const isPoint = points.step();
         if (isPoint) this.#readPoint(++this.#position);
         work += isPoint ? POINT_COST + points.until - points.from : FIELD_COST;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
   field,
@@ -128,7 +128,7 @@ describe('a remote write request', () => {
     ]);
   });
 
-  test('of any bytes, or cut off, is read or refused', () => {
+  test('of any bytes, or cut off, is read or refused', async () => {
     const whole = requestOf([one({ __name__: 'm', a: 'b' }), one({ __name__: 'n' })]);
     const bodies = fc.oneof(
       fc.uint8Array({ maxLength: 80 }),
@@ -139,7 +139,7 @@ describe('a remote write request', () => {
       }),
       fc.nat(whole.length).map((end) => whole.subarray(0, end)),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(bodies, (bytes) => {
         try {
           readAll(Buffer.from(bytes));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { snappyCompress } from 'hyparquet-writer/src/snappy.js';
 import { describe, expect, test } from 'vitest';
 import { compressed, varint } from '../../../test/support/clients/messages.ts';
@@ -52,8 +52,8 @@ describe('a Snappy block', () => {
     expect(() => decompress(...varint(MAX + 1))).toThrow(/larger than 100000 bytes/);
   });
 
-  test('of arbitrary bytes is decompressed or rejected', () => {
-    fc.assert(
+  test('of arbitrary bytes is decompressed or rejected', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         try {
           decompressSnappy(bytes, 1000);
@@ -63,7 +63,7 @@ describe('a Snappy block', () => {
       }),
       { numRuns: 3000 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 500 }), (bytes) => {
         expect([...decompressSnappy(compressed(bytes), MAX)]).toEqual([...bytes]);
         const repeated = Buffer.concat([bytes, bytes, bytes]);

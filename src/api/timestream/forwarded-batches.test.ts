@@ -1,5 +1,5 @@
 /** Both forms in which records go from one member to another. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { recordsOf, writeLines } from '../../../test/support/components/line-reader.ts';
 import { newIngest } from '../../../test/support/components/new-ingest.ts';
@@ -48,10 +48,10 @@ const record = fc.record({
 });
 
 describe.each(Object.entries(FORMS))('records that are forwarded as %s', (_, forward) => {
-  test('arrive as they are', () => {
+  test('arrive as they are', async () => {
     const contentsOf = (batch: RecordBatch) =>
       recordsOf(batch).map((each, row) => ({ ...each, line: 0, version: batch.version.i64[row] }));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(record, { minLength: 2 }), (records) => {
         const batch = RecordBatch.take('iot', 'sensors');
         for (const [row, { dimensions, measures, time, version }] of records.entries()) {

@@ -1,5 +1,5 @@
 import { validateHeaderValue } from 'node:http';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { FUZZ_RUNS, mutatedWords } from '../../../test/support/inputs/mutations.ts';
 import { TrinoError } from './errors.ts';
@@ -25,7 +25,7 @@ const SAMPLES = [
   'DESCRIBE OUTPUT q',
 ];
 
-test('a mutated session statement is rejected, or has headers that HTTP can carry', () => {
+test('a mutated session statement is rejected, or has headers that HTTP can carry', async () => {
   const texts = mutatedWords(SAMPLES, ['"温度"', "'😀'", '"a\r\nb"', '\0', "'", '/*', '%']);
   const check = (text: string): void => {
     try {
@@ -36,7 +36,7 @@ test('a mutated session statement is rejected, or has headers that HTTP can carr
       if (!(error instanceof TrinoError)) throw error;
     }
   };
-  fc.assert(fc.property(texts, check), FUZZ_RUNS);
+  await fc.assert(fc.property(texts, check), FUZZ_RUNS);
 });
 
 test.each([

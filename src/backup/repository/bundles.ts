@@ -28,7 +28,7 @@ export async function bundleSegments(
   chain: string,
   numbers: readonly number[],
 ): Promise<void> {
-  for (let at = 0; at < numbers.length; ) {
+  for (let at = 0; at < numbers.length;) {
     const segments: Uint8Array[] = [];
     const first = numbers[at] ?? 0;
     let bytes = 0;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { scaled } from '../../../test/harness/scale.ts';
 import { isSameBytes } from './byte-ranges.ts';
@@ -23,9 +23,9 @@ const viewOf = (content: Uint8Array, offset: number): DataView => {
 };
 
 describe('isSameBytes()', () => {
-  test('is true exactly for equal bytes, at any offset', () => {
+  test('is true exactly for equal bytes, at any offset', async () => {
     const change = fc.record({ at: fc.nat(), by: fc.integer({ min: 1, max: 255 }) });
-    fc.assert(
+    await fc.assert(
       fc.property(bytes, fc.nat(9), fc.nat(9), change, (content, aAt, bAt, { at, by }) => {
         const a = viewOf(content, aAt);
         expect(isSameBytes(a, aAt, viewOf(content, bAt), bAt, content.length)).toBe(true);

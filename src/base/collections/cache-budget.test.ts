@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { CacheBudget } from './cache-budget.ts';
 
@@ -18,9 +18,9 @@ describe('a cache budget', () => {
     expect(Array.from({ length: 12 }, () => hitsOf(500, 50)).at(-1)).toBe(50);
   });
 
-  it('reports what its caches hold, which never exceeds its limit', () => {
+  it('reports what its caches hold, which never exceeds its limit', async () => {
     const step = fc.tuple(fc.nat(2), fc.option(fc.nat(400)));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 100, size: 'max' }), (steps) => {
         const budget = new CacheBudget(1000);
         const held = [0, 0, 0];

@@ -5,7 +5,7 @@
  *
  * One operation is 1,000 look-ups or 10 changes.
  */
-import { bench, describe } from 'vitest';
+import { test } from 'vitest';
 import { assert } from '../assert.ts';
 import { PersistentMap } from './persistent-map.ts';
 
@@ -47,23 +47,25 @@ function compare<K extends string | number>(what: string, keys: readonly K[]): v
     { length: 1000 },
     (_, i) => keys[(i * 7919 * 104_729) % keys.length]!,
   );
-  describe(`look-ups among ${what}`, () => {
-    for (const [name, make] of Object.entries(MAPS)) {
+  test(`look-ups among ${what}`, async ({ bench }) => {
+    const cases = Object.entries(MAPS).map(([name, make]) => {
       const map = make(entries);
-      bench(name, () => {
+      return bench(name, () => {
         let found = 0;
         for (const key of requested) if (map.get(key) !== undefined) found++;
         assert(found === requested.length, 'a key is missing');
       });
-    }
+    });
+    await bench.compare(...cases);
   });
-  describe(`changes among ${what}`, () => {
-    for (const [name, make] of Object.entries(MAPS)) {
+  test(`changes among ${what}`, async ({ bench }) => {
+    const cases = Object.entries(MAPS).map(([name, make]) => {
       let map = make(entries);
-      bench(name, () => {
+      return bench(name, () => {
         for (const key of requested.slice(0, 10)) map = map.with(key, 1);
       });
-    }
+    });
+    await bench.compare(...cases);
   });
 }
 

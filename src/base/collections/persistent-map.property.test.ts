@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { PersistentMap } from './persistent-map.ts';
 
@@ -69,9 +69,9 @@ function agreesWithMap<K extends string | number>(changes: readonly ChangeOf<K>[
 }
 
 describe('PersistentMap', () => {
-  test('agrees with a Map, and leaves earlier versions unchanged', () => {
-    fc.assert(fc.property(changesOf<string>(texts), agreesWithMap<string>));
-    fc.assert(fc.property(changesOf<number>(numbers), agreesWithMap<number>));
+  test('agrees with a Map, and leaves earlier versions unchanged', async () => {
+    await fc.assert(fc.property(changesOf<string>(texts), agreesWithMap<string>));
+    await fc.assert(fc.property(changesOf<number>(numbers), agreesWithMap<number>));
   });
 
   test('lists its keys in ascending order', () => {

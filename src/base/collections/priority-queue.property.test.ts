@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { PriorityQueue } from './priority-queue.ts';
 
@@ -9,8 +9,8 @@ const step = fc.record({
   priority: fc.nat({ max: 50 }).map((priority) => (priority === 50 ? NEVER : priority)),
 });
 
-test('a priority queue behaves like a map that is sorted by value', () => {
-  fc.assert(
+test('a priority queue behaves like a map that is sorted by value', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 200, size: 'max' }), (steps) => {
       const [queue, model] = [new PriorityQueue<number>(), new Map<number, number>()];
       const priorityOf = (key: number | undefined) => model.get(key ?? -1) ?? NEVER;

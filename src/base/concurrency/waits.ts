@@ -23,7 +23,7 @@ export function runWaits<T>(work: Waits<T>): T | Promise<T> {
 }
 
 async function resumed<T>(work: Waits<T>, first: Promise<unknown>): Promise<T> {
-  for (let needed = first; ; ) {
+  for (let needed = first; ;) {
     const step = await needed.then(
       (value) => work.next(value),
       (error: unknown) => work.throw(error),

@@ -27,7 +27,7 @@ export function floorTo(value: bigint, step: bigint): bigint {
 /** Returns the index of the first number that is not below `value`, in an ascending list. */
 export function lowerBound(numbers: ArrayLike<number>, value: number): number {
   let from = 0;
-  for (let until = numbers.length; from < until; ) {
+  for (let until = numbers.length; from < until;) {
     const middle = (from + until) >>> 1;
     if (numbers[middle]! < value) from = middle + 1;
     else until = middle;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { scaled } from '../../../test/harness/scale.ts';
 import { parseDouble, readShortDouble } from './double-text.ts';
@@ -11,9 +11,9 @@ const parse = (text: string) => {
 };
 
 describe('parseDouble()', () => {
-  test('reads back what JavaScript prints, to the last bit', () => {
+  test('reads back what JavaScript prints, to the last bit', async () => {
     const finite = fc.double({ noNaN: true, noDefaultInfinity: true });
-    fc.assert(
+    await fc.assert(
       fc.property(finite, (value) => {
         expect(parse(String(value))).toBe(value + 0);
       }),
@@ -24,9 +24,9 @@ describe('parseDouble()', () => {
     );
   });
 
-  test('rounds any decimal as the runtime does', () => {
+  test('rounds any decimal as the runtime does', async () => {
     const digits = fc.stringMatching(/^[0-9]{1,20}$/);
-    fc.assert(
+    await fc.assert(
       fc.property(digits, digits, fc.integer({ min: -340, max: 300 }), (whole, part, exponent) => {
         for (const text of [
           `${whole}.${part}`,
@@ -42,12 +42,12 @@ describe('parseDouble()', () => {
     );
   });
 
-  test('rounds decimals of 16 to 19 digits as the runtime does, including ties between two doubles', () => {
+  test('rounds decimals of 16 to 19 digits as the runtime does, including ties between two doubles', async () => {
     const mantissa = fc.bigInt({ min: 10n ** 15n, max: 10n ** 19n - 1n });
     const middle = fc
       .tuple(fc.bigInt({ min: 2n ** 53n, max: 2n ** 54n }), fc.integer({ min: 0, max: 9 }))
       .map(([odd, bits]) => ((odd * 2n + 1n) << BigInt(bits)) % 10n ** 19n);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(mantissa, middle), fc.integer({ min: 0, max: 22 }), (digits, power) => {
         const text = digits.toString().padStart(power + 1, '0');
         const decimal = `${text.slice(0, text.length - power)}.${text.slice(text.length - power)}`;
@@ -91,12 +91,12 @@ describe('parseDouble()', () => {
 });
 
 describe('readShortDouble()', () => {
-  test('agrees with parseDouble() or defers to it', () => {
+  test('agrees with parseDouble() or defers to it', async () => {
     const digits = fc.stringMatching(/^[0-9]{0,9}$/);
     const sign = fc.constantFrom('', '-', '+', '--');
     const rest = fc.constantFrom('', '.', 'e5', ' ', '"', ',');
     let read = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(sign, digits, digits, rest, (before, whole, part, after) => {
         const bytes = encoder.encode(`${before}${whole}.${part}${after}`);
         const cells = new Float64Array(2);

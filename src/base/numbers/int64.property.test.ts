@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { scaled } from '../../../test/harness/scale.ts';
 import { compareInt64, fromBigInt, multiplyInt64, parseInt64, toBigInt } from './int64.ts';
@@ -23,24 +23,24 @@ function parse(text: string): bigint | undefined {
 }
 
 describe('parseInt64()', () => {
-  test('reads every int64 exactly', () => {
-    fc.assert(
+  test('reads every int64 exactly', async () => {
+    await fc.assert(
       fc.property(int64, (value) => {
         expect(parse(value.toString())).toBe(value);
       }),
     );
   });
 
-  test('reads leading zeros and a plus sign', () => {
-    fc.assert(
+  test('reads leading zeros and a plus sign', async () => {
+    await fc.assert(
       fc.property(fc.bigInt({ min: 0n, max: MAX }), fc.nat(30), (value, zeros) => {
         expect(parse('+' + '0'.repeat(zeros) + value)).toBe(value);
       }),
     );
   });
 
-  test('rejects values outside the int64 range', () => {
-    fc.assert(
+  test('rejects values outside the int64 range', async () => {
+    await fc.assert(
       fc.property(fc.bigInt({ min: MAX + 1n, max: 10n ** 25n }), (value) => {
         expect(parse(value.toString())).toBeUndefined();
         expect(parse((-value - 1n).toString())).toBeUndefined();
@@ -55,13 +55,13 @@ describe('parseInt64()', () => {
 });
 
 describe('multiplyInt64()', () => {
-  test('agrees with BigInt, overflow included', () => {
+  test('agrees with BigInt, overflow included', async () => {
     const factors = fc.constantFrom(1, 1e3, 1e6, 1e9);
     const near = fc
       .tuple(fc.bigInt({ min: -3n, max: 3n }), factors, fc.boolean())
       .map(([offset, factor, low]) => (low ? MIN : MAX) / BigInt(factor) + offset)
       .filter(fits);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(int64, near), factors, (value, factor) => {
         const cells = new BigInt64Array([0n, value]);
         const ok = multiplyInt64(new Int32Array(cells.buffer), 1, factor);
@@ -75,8 +75,8 @@ describe('multiplyInt64()', () => {
 });
 
 describe('32-bit halves of an int64', () => {
-  test('compare, convert and format as the BigInt does', () => {
-    fc.assert(
+  test('compare, convert and format as the BigInt does', async () => {
+    await fc.assert(
       fc.property(int64, int64, (a, b) => {
         const x = fromBigInt(a);
         const y = fromBigInt(b);

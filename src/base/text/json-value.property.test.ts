@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { scaled } from '../../../test/harness/scale.ts';
 import { scalarAt, scalarText, valueAt } from './json-value.ts';
@@ -19,8 +19,8 @@ const { json } = fc.letrec<{ json: string }>((tie) => ({
 }));
 const path = fc.array(fc.constantFrom<string | number>(...NAMES, 0, 1), { maxLength: 2 });
 
-test('scalarAt() returns what the exact reader finds', () => {
-  fc.assert(
+test('scalarAt() returns what the exact reader finds', async () => {
+  await fc.assert(
     fc.property(json, path, (text, steps) => {
       expect(scalarAt(text, steps)).toBe(scalarText(valueAt(text, steps)));
     }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { jsonPieces, LazyArray } from './lazy-json.ts';
 
@@ -10,8 +10,8 @@ function withLazyArrays(value: unknown): unknown {
   return { ...Object.fromEntries(members), absent: undefined };
 }
 
-test('the pieces add up to the text of JSON.stringify', () => {
-  fc.assert(
+test('the pieces add up to the text of JSON.stringify', async () => {
+  await fc.assert(
     fc.property(fc.jsonValue({ depthSize: 'large' }), (value) => {
       expect([...jsonPieces(withLazyArrays(value))].join('')).toBe(JSON.stringify(value));
     }),

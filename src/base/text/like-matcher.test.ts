@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { likeMatcher } from './like-matcher.ts';
 
@@ -29,10 +29,10 @@ test('a pattern with many wildcards does not cause exponential backtracking', ()
   expect(likeMatcher({ pattern: `${'%a'.repeat(60)}%b` })('a'.repeat(256))).toBe(false);
 });
 
-test('a pattern matches the same strings as its regular expression', () => {
+test('a pattern matches the same strings as its regular expression', async () => {
   const stringOf = (...units: string[]) =>
     fc.string({ unit: fc.constantFrom(...units), maxLength: 6 });
-  fc.assert(
+  await fc.assert(
     fc.property(
       stringOf('a', 'b', '😀', '%', '%', '_'),
       stringOf('a', 'b', '😀'),

@@ -59,7 +59,7 @@ export function urlParameter(text: string, name: string): string | null {
   if (start === 0 || start > end || FORBIDDEN.test(text)) return null;
   const escaped = text.slice(start, end);
   const query = escaped.includes('+') ? escaped.replaceAll('+', ' ') : escaped;
-  for (let from = 0; from <= query.length; ) {
+  for (let from = 0; from <= query.length;) {
     const next = query.indexOf('&', from);
     const pair = query.slice(from, next < 0 ? undefined : next);
     from += pair.length + 1;

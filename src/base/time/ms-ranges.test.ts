@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { covers, unionOf, without } from '../numbers/intervals.ts';
 import { type MsRange, msRangeOf, wholeBins } from './ms-ranges.ts';
@@ -11,8 +11,8 @@ const TIMES = Array.from({ length: 41 }, (_, at) => at - 20);
 const timesIn = (set: readonly MsRange[]) =>
   TIMES.filter((each) => set.some(([from, until]) => from <= each && each < until));
 
-test('union, difference and inclusion agree with sets of times', () => {
-  fc.assert(
+test('union, difference and inclusion agree with sets of times', async () => {
+  await fc.assert(
     fc.property(ranges, ranges, range, (first, second, removed) => {
       const [a, b] = [unionOf(first), unionOf(second)];
       expect(timesIn(a)).toEqual(timesIn(first));
@@ -24,7 +24,7 @@ test('union, difference and inclusion agree with sets of times', () => {
   );
 });
 
-test('a limit fills the smallest gaps, and never loses a time', () => {
+test('a limit fills the smallest gaps, and never loses a time', async () => {
   expect(
     unionOf(
       [
@@ -38,7 +38,7 @@ test('a limit fills the smallest gaps, and never loses a time', () => {
     [0, 4],
     [9, 10],
   ]);
-  fc.assert(
+  await fc.assert(
     fc.property(ranges, fc.integer({ min: 1, max: 3 }), (all, countMax) => {
       const limited = unionOf(all, countMax);
       expect(limited.length).toBeLessThanOrEqual(countMax);

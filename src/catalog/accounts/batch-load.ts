@@ -9,12 +9,7 @@
 import type { ScalarValueType } from './scheduled-query.ts';
 
 export type BatchLoadStatus =
-  | 'CREATED'
-  | 'IN_PROGRESS'
-  | 'FAILED'
-  | 'SUCCEEDED'
-  | 'PROGRESS_STOPPED'
-  | 'PENDING_RESUME';
+  'CREATED' | 'IN_PROGRESS' | 'FAILED' | 'SUCCEEDED' | 'PROGRESS_STOPPED' | 'PENDING_RESUME';
 
 export type TimeUnit = 'MILLISECONDS' | 'SECONDS' | 'MICROSECONDS' | 'NANOSECONDS';
 

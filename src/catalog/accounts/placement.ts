@@ -16,14 +16,7 @@ import { ServiceError } from '../../base/errors.ts';
 import type { AccountKey, TableEntry } from '../tables/entries.ts';
 
 export type Phase =
-  | 'serving'
-  | 'leaving'
-  | 'paused'
-  | 'fenced'
-  | 'left'
-  | 'removed'
-  | 'receiving'
-  | 'installing';
+  'serving' | 'leaving' | 'paused' | 'fenced' | 'left' | 'removed' | 'receiving' | 'installing';
 
 export interface Placement {
   readonly phase: Phase;

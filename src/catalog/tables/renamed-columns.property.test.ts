@@ -3,7 +3,7 @@
  * with the names that it has had.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { scaled } from '../../../test/harness/scale.ts';
 import { TableSchema } from './table-schema.ts';
@@ -60,8 +60,8 @@ const step = fc.oneof(
   fc.tuple(fc.constant('drop' as const), name, fc.constant(true)),
 );
 
-test('a name resolves to the column that had it last, even after a snapshot', () => {
-  fc.assert(
+test('a name resolves to the column that had it last, even after a snapshot', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
       const model = new SchemaModel();
       let schema = TableSchema.empty;

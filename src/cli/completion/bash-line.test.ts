@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { readLine, repliesFor } from './bash-line.ts';
 
@@ -17,12 +17,12 @@ test('a completion replaces the text after a colon or an equals sign', () => {
   expect(repliesFor({ line, replaced: 'b' }, ['a:bc', 'a:d', 'b'])).toEqual(['bc']);
 });
 
-test('Bash reads every completion as a literal word, and executes nothing', () => {
+test('Bash reads every completion as a literal word, and executes nothing', async () => {
   // Unfinished lines as Bash hands them over, with the part that a reply replaces.
   const quotes = { '': '', "'": "'", '"': '"' };
   // Bash cannot hold a zero byte, and names with other control characters are not proposed.
   const word = fc.string({ unit: 'grapheme' }).filter((text) => !/\p{C}/u.test(text));
-  const words = fc.sample(word, { numRuns: 300, seed: 1 });
+  const words = await fc.sample(word, { numRuns: 300, seed: 1 });
   const hard = ['$(touch x)', '`touch x`', "it's", 'a"b', 'a\\b', '~', '#a', '{a,b}', '*', 'a!b'];
   const all = [...hard, ...words];
   for (const [quote, end] of Object.entries(quotes)) {

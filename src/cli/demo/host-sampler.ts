@@ -13,12 +13,14 @@
  */
 import { hostname, loadavg } from 'node:os';
 import type { Dimension } from '@aws-sdk/client-timestream-write';
-import si from 'systeminformation';
+import * as si from 'systeminformation';
 import type { Record } from './write.ts';
 
 export const HOST_TABLE = 'HostMetrics';
 
 type Value = number | null | undefined;
+/** What a function of the library reports. */
+type Report<Read extends () => unknown> = Awaited<ReturnType<Read>>;
 
 /**
  * Counts are BIGINT columns, and everything that may have a fraction is DOUBLE, because a column
@@ -71,7 +73,7 @@ export class HostSampler {
   }
 }
 
-function cpuValues(core: si.Systeminformation.CurrentLoadCpuData) {
+function cpuValues(core: Report<typeof si.currentLoad>['cpus'][number]) {
   return {
     user_percent: core.loadUser,
     system_percent: core.loadSystem,
@@ -79,7 +81,7 @@ function cpuValues(core: si.Systeminformation.CurrentLoadCpuData) {
   };
 }
 
-function memoryValues(memory: si.Systeminformation.MemData) {
+function memoryValues(memory: Report<typeof si.mem>) {
   return {
     memory_total: memory.total,
     memory_used: memory.active,
@@ -88,11 +90,11 @@ function memoryValues(memory: si.Systeminformation.MemData) {
   };
 }
 
-function diskValues(disk: si.Systeminformation.FsSizeData) {
+function diskValues(disk: Report<typeof si.fsSize>[number]) {
   return { disk_size: disk.size, disk_used: disk.used, disk_used_percent: disk.use };
 }
 
-function networkValues(net: si.Systeminformation.NetworkStatsData) {
+function networkValues(net: Report<typeof si.networkStats>[number]) {
   return {
     received_bytes: net.rx_bytes,
     sent_bytes: net.tx_bytes,
@@ -101,7 +103,7 @@ function networkValues(net: si.Systeminformation.NetworkStatsData) {
   };
 }
 
-function processValues(processes: si.Systeminformation.ProcessesData) {
+function processValues(processes: Report<typeof si.processes>) {
   return {
     processes_all: processes.all,
     processes_running: processes.running,

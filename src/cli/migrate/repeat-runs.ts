@@ -124,7 +124,7 @@ async function run(
     return target.query.send(command);
   });
   const untilMs = performance.now() + MIGRATION_RUN_WAIT_MS_MAX;
-  for (let waitMs = POLL_MS.first; performance.now() < untilMs; ) {
+  for (let waitMs = POLL_MS.first; performance.now() < untilMs;) {
     await sleep(waitMs);
     waitMs = Math.min(POLL_MS.max, 2 * waitMs);
     const last = await lastRun();

@@ -104,7 +104,7 @@ export function exceedsLimit(error: unknown): boolean {
 
 /** Repeats the work after a transient failure, for as long as a server may take to restart. */
 export async function retrying<Result>(work: () => Promise<Result>): Promise<Result> {
-  for (const backoff = transferBackoff(); ; ) {
+  for (const backoff = transferBackoff(); ;) {
     try {
       return await work();
     } catch (error) {

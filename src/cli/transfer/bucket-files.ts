@@ -130,7 +130,7 @@ export class BucketFiles implements InputFiles {
 
   async #read(file: ListedFile, from: number, until: number): Promise<ArrayBuffer> {
     const bytes = new Uint8Array(Math.max(0, until - from));
-    for (let at = from; at < until; ) {
+    for (let at = from; at < until;) {
       const index = Math.floor(at / BLOCK_BYTES);
       const isInOrder = this.#blocks.has(blockName(file, index - 1));
       const block = this.#block(file, index);

@@ -39,7 +39,7 @@ export const localFiles: InputFiles = {
       const file = await open(path).catch((error) => fail(path, error));
       try {
         const bytes = new Uint8Array(until - from);
-        for (let at = 0; at < bytes.length; ) {
+        for (let at = 0; at < bytes.length;) {
           const { bytesRead } = await file.read(bytes, at, bytes.length - at, from + at);
           if (bytesRead === 0) throw new FileError(`${path} has become shorter.`);
           at += bytesRead;

@@ -56,7 +56,7 @@ export class ArrowReader {
 
   #take(length: number): DataView {
     const bytes = new Uint8Array(length);
-    for (let at = 0; at < length; ) {
+    for (let at = 0; at < length;) {
       const chunk = this.#chunks[0]!;
       const count = Math.min(chunk.length, length - at);
       bytes.set(chunk.subarray(0, count), at);

@@ -67,7 +67,7 @@ export interface FileOrigin {
 /** Writes the ascending positions of some rows as ranges, such as `2-40,42-42`. */
 export function positionsText(ids: ArrayLike<number>, positionOf = (id: number) => id): string {
   const ranges: string[] = [];
-  for (let at = 0; at < ids.length; ) {
+  for (let at = 0; at < ids.length;) {
     const first = positionOf(ids[at++]!);
     let last = first;
     for (; at < ids.length && positionOf(ids[at]!) === last + 1; at++) last++;

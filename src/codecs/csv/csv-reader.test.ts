@@ -1,5 +1,5 @@
 /** Reads small files, cut into chunks at every place, and files made of random rows. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { CSV_COLUMNS_MAX, CSV_ROW_BYTES_MAX } from '../../base/limits/formats.ts';
 import { type CsvFormat, CsvReader } from './csv-reader.ts';
@@ -198,12 +198,12 @@ describe('a row that cannot be read', () => {
   });
 });
 
-test('quoted fields round-trip, however the input is chunked', () => {
+test('quoted fields round-trip, however the input is chunked', async () => {
   const text = fc.string({ unit: fc.constantFrom('a', 'é', '😀', ',', '"', '\n', '\r', ' ', '1') });
   const row = fc.array(text, { minLength: 2, maxLength: 5 });
   const written = (field: string) =>
     /[,"\r\n]/.test(field) ? `"${field.replaceAll('"', '""')}"` : field;
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(row),
       fc.constantFrom('\n', '\r\n', '\r'),

@@ -418,7 +418,7 @@ export class CsvReader {
     const field = escaped < 0 ? ~escaped : escaped;
     const end = this.ends[field]!;
     let to = this.starts[field]!;
-    for (let at = to; at < end; ) {
+    for (let at = to; at < end;) {
       const isQuote = escaped < 0 && this.#isAt(this.#quote, at);
       if (isQuote) at += this.#quote.length;
       else if (this.#isAt(this.#escape, at)) at += this.#escape.length;

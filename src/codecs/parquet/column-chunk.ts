@@ -74,7 +74,7 @@ export function decodeChunk(
 ): DecodedChunk {
   assert(codec === 'ZSTD' || codec === 'UNCOMPRESSED', `objects are not compressed by ${codec}`);
   const chunk = chunkOf(type, rows, memory, allocate);
-  for (let at = 0; chunk.filled < needed.until; ) {
+  for (let at = 0; chunk.filled < needed.until;) {
     const header = readPageHeader(bytes, at);
     const { length, values, kind } = header;
     at = header.end + header.compressedLength;
@@ -184,7 +184,7 @@ abstract class Chunk<A extends BigInt64Array | Int32Array = BigInt64Array | Int3
 /** Clears the bits of the rows from `first` on that have level 0. Returns the number of others. */
 function markNulls(levels: Int32Array, valid: Uint8Array, first: number): number {
   let present = 0;
-  for (let at = 0; at < levels.length; ) {
+  for (let at = 0; at < levels.length;) {
     const byte = (first + at) >> 3;
     let nulls = 0;
     for (let bit = (first + at) & 7; bit < 8 && at < levels.length; bit++, at++) {

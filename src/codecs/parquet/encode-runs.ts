@@ -76,7 +76,7 @@ function dictionaryOf({ codes, text }: TextRuns) {
 function writeLevels(out: ByteWriter, { codes, lengths }: TextRuns) {
   let [rows, nulls] = [0, 0];
   out.appendUint32(0);
-  for (let run = 0; run < codes.length; ) {
+  for (let run = 0; run < codes.length;) {
     const isNull = codes[run]! < 0;
     const first = rows;
     while (run < codes.length && codes[run]! < 0 === isNull) rows += lengths[run++]!;

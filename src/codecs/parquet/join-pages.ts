@@ -6,11 +6,7 @@ import { sumOf } from '../../base/numbers/arithmetic.ts';
 const HEADER_BYTES_MAX = 32;
 
 export type Encoding =
-  | 'PLAIN'
-  | 'RLE'
-  | 'RLE_DICTIONARY'
-  | 'DELTA_BINARY_PACKED'
-  | 'BYTE_STREAM_SPLIT';
+  'PLAIN' | 'RLE' | 'RLE_DICTIONARY' | 'DELTA_BINARY_PACKED' | 'BYTE_STREAM_SPLIT';
 
 export interface Page {
   readonly values: number;

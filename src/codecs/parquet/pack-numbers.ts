@@ -44,7 +44,7 @@ export function packPlanes(out: ByteWriter, values: Int32Array): number[] {
  */
 export function packIndexes(out: ByteWriter, indexes: Uint16Array, width: number): void {
   let packedFrom = 0;
-  for (let at = 0; at < indexes.length; ) {
+  for (let at = 0; at < indexes.length;) {
     const index = indexes[at]!;
     let end = at + 1;
     while (end < indexes.length && indexes[end] === index) end++;

@@ -1,6 +1,6 @@
 /** Compares the loops in WebAssembly with the definitions of the encodings, at every bit width. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { scaled } from '../../../test/harness/scale.ts';
 import { uniteBytes, unpackDeltas, unpackNumbered, unpackRuns } from './packed-integers.ts';
@@ -17,7 +17,7 @@ function valuesOf(width: number, maxLength: number) {
   return fc.array(value, { minLength: 1, maxLength, size: 'max' });
 }
 
-test('deltas of any width are added modulo 2^64', () => {
+test('deltas of any width are added modulo 2^64', async () => {
   for (let width = 0; width <= 64; width++) {
     const property = fc.property(valuesOf(width, 32), (deltas) => {
       // A block has 32 values in one miniblock. The first value is 5, and the minimum delta is -2.
@@ -28,11 +28,11 @@ test('deltas of any width are added modulo 2^64', () => {
       unpackDeltas(Uint8Array.from(page), 0, into);
       expect(new BigInt64Array(into.buffer)).toEqual(expected);
     });
-    fc.assert(property, { numRuns: scaled(10) });
+    await fc.assert(property, { numRuns: scaled(10) });
   }
 });
 
-test('indexes of any width select their entries, from any row on', () => {
+test('indexes of any width select their entries, from any row on', async () => {
   const dictionary = Int32Array.from({ length: 2 ** 18 }, (_, at) => at);
   for (let bits = 0; bits <= 17; bits++) {
     const property = fc.property(valuesOf(bits, 40), fc.nat(3), (values, first) => {
@@ -47,14 +47,14 @@ test('indexes of any width select their entries, from any row on', () => {
       const entries = indexes.slice(first).flatMap((index) => [2 * index, 2 * index + 1]);
       expect([...into.subarray(2 * first)]).toEqual(entries);
     });
-    fc.assert(property, { numRuns: scaled(10) });
+    await fc.assert(property, { numRuns: scaled(10) });
   }
 });
 
 test.each([4, 8] as const)(
   'a range of %i planes is united, and nothing else is written',
-  (width) => {
-    fc.assert(
+  async (width) => {
+    await fc.assert(
       fc.property(fc.nat(10), fc.nat(30), fc.nat(10), (from, length, after) => {
         const count = from + length + after;
         const planes = Uint8Array.from({ length: count * width }, (_, at) => 1 + (at % 251));

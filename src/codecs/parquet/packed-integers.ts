@@ -40,7 +40,7 @@ export function unpackRuns(page: Uint8Array, packed: PackedRuns, into: Int32Arra
   const bytes = packedPart(page, packed.from, into.length);
   const workspace = workspaceFor(bytes, into.byteLength);
   const { loops, output } = workspace;
-  for (const runs = new Runs(bytes, packed, into.length); runs.next(); ) {
+  for (const runs = new Runs(bytes, packed, into.length); runs.next();) {
     const { row, until, from, value } = runs;
     if (value !== PACKED) loops.fill(value, value, output + row * 4, output + until * 4);
     else loops.unpack((INPUT + from) * 8, packed.bits, output + row * 4, output + until * 4);
@@ -69,7 +69,7 @@ export function unpackNumbered(
   const workspace = workspaceFor(bytes, into.byteLength);
   const { loops, output } = workspace;
   workspace.useDictionary(dictionary);
-  for (const runs = new Runs(bytes, packed, into.length / 2); runs.next(); ) {
+  for (const runs = new Runs(bytes, packed, into.length / 2); runs.next();) {
     const { until, from, value } = runs;
     if (until <= first) continue;
     const row = Math.max(runs.row, first);
@@ -147,11 +147,11 @@ export function unpackDeltas(page: Uint8Array, from: number, into: Int32Array): 
   const workspace = workspaceFor(bytes, into.byteLength);
   const { loops, output } = workspace;
   loops.fill(firstLow, firstHigh, output, output + 8);
-  for (let row = 1; row < count; ) {
+  for (let row = 1; row < count;) {
     const [minLow, minHigh] = reader.signed();
     const widthsAt = reader.at;
     reader.at += miniblocks;
-    for (let miniblock = 0; miniblock < miniblocks && row < count; ) {
+    for (let miniblock = 0; miniblock < miniblocks && row < count;) {
       const width = bytes[widthsAt + miniblock]!;
       // Miniblocks of one width take one call.
       let values = 0;

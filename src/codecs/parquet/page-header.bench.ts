@@ -2,12 +2,12 @@
  * Compares page-header.ts with hyparquet's Thrift parser, next to the cost of decoding the whole
  * object: 500,000 rows of 1,000 hosts, with 11 columns. Times are CPU milliseconds per object.
  *
- *     npx vitest bench --run --project unit page-header
+ *     npx vitest bench --run --project "unit (bench)" page-header
  */
 
 import { readFile } from 'node:fs/promises';
 import { deserializeTCompactProtocol } from 'hyparquet/src/thrift.js';
-import { afterAll, bench, describe } from 'vitest';
+import { afterAll, test } from 'vitest';
 import {
   heldBy,
   LAYOUT,
@@ -63,8 +63,11 @@ function parseHeadersWithLibrary(): void {
   for (const offset of offsets) deserializeTCompactProtocol({ view, offset });
 }
 
-describe(`an object with ${offsets.length} pages`, () => {
-  bench('decode all columns', decodeObject, CPU_TIME);
-  bench('headers only: page-header.ts', parseHeaders, CPU_TIME);
-  bench('headers only: hyparquet', parseHeadersWithLibrary, CPU_TIME);
+test(`an object with ${offsets.length} pages`, async ({ bench }) => {
+  await bench.compare(
+    bench('decode all columns', decodeObject),
+    bench('headers only: page-header.ts', parseHeaders),
+    bench('headers only: hyparquet', parseHeadersWithLibrary),
+    CPU_TIME,
+  );
 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ByteWriter } from 'hyparquet-writer';
 import { writePageHeader } from 'hyparquet-writer/src/datapage.js';
 import { serializeTCompactProtocol } from 'hyparquet-writer/src/thrift.js';
@@ -79,7 +79,7 @@ describe('a valid page header', () => {
     });
   });
 
-  test('is read with statistics of any length, and with fields of later format versions', () => {
+  test('is read with statistics of any length, and with fields of later format versions', async () => {
     // A length of 128 or more takes two bytes.
     const binary = fc.uint8Array({ maxLength: 300, size: 'max' });
     const property = fc.property(binary, binary, fc.nat(), (max, min, values) => {
@@ -96,7 +96,7 @@ describe('a valid page header', () => {
       const header = readPageHeader(new Uint8Array(writer.getBuffer()), 0);
       expect(header).toMatchObject({ values, compressedLength: 10, end: writer.offset });
     });
-    fc.assert(property);
+    await fc.assert(property);
   });
 });
 

@@ -16,7 +16,7 @@ export class BlockingFile {
 
   /** Fills `into`, or throws. */
   read(into: Uint8Array, position: number): void {
-    for (let filled = 0; filled < into.length; ) {
+    for (let filled = 0; filled < into.length;) {
       const bytes = readSync(this.#fd, into, filled, into.length - filled, position + filled);
       if (bytes === 0) throw new Error(`${this.#path} ends at byte ${position + filled}`);
       filled += bytes;

@@ -89,7 +89,7 @@ export async function lockDirectory(options: DirectoryLockOptions): Promise<Dire
   const { timers, random, clock, directory, logger } = options;
   const endingUntilMs = clock.elapsedMs() + LOCK_ENDING_MS_MAX;
   let isWaiting = false;
-  for (let attempt = 1; ; ) {
+  for (let attempt = 1; ;) {
     const lock = await DirectoryLock.place(options);
     const other = await findLiveHolder(options, lock.name);
     if (other === undefined) return lock;

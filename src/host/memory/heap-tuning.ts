@@ -98,10 +98,10 @@ export class HeapTuner {
 /**
  * Tunes a process that passes gigabytes through short-lived buffers, as a bulk load does. By
  * default, V8 collects a whole heap whenever its buffers have grown by about the size of its
- * objects. Only its version 13 has this flag, and needs it.
+ * objects. Its versions 13 and 14 (Node.js 24 and 26) have a flag against that.
  */
 export function tuneForBuffers(): void {
-  if (!process.versions.v8.startsWith('13.')) return;
+  if (!/^1[34]\./.test(process.versions.v8)) return;
   saveCompileCache();
   setFlagsFromString('--external-memory-accounted-in-global-limit');
 }

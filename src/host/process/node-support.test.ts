@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { nodeVersions, nodeWarning } from './node-support.ts';
 import { PROGRAM_DIRECTORY } from './program-directory.ts';
 
-const ADVICE = 'Tessera is made for Node 24: install that, and start it again';
+const ADVICE = 'Tessera is made for Node 26: install that, and start it again';
 
 test.each([
   ['v20.19.0', '2026-04-30', undefined],

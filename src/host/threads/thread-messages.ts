@@ -33,7 +33,7 @@ export function post<Message>(
   memory: readonly ArrayBufferView[] = [],
 ): void {
   if (memory.length === 0) {
-    to.postMessage(message);
+    to.postMessage(message, []);
     return;
   }
   const moved = memory.flatMap(({ buffer }) => (moves(buffer) ? buffer : []));

@@ -19,7 +19,7 @@ export function hashInBackground(body: Uint8Array): Promise<string> | undefined 
     return undefined;
   pending++;
   return subtle
-    .digest('SHA-256', body)
+    .digest('SHA-256', body as Uint8Array<ArrayBuffer>)
     .then((digest) => Buffer.from(digest).toString('hex'))
     .finally(() => pending--);
 }

@@ -1,5 +1,5 @@
 /** Tests the verifier with AWS's own signer, and with requests in which something is wrong. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { awsSigner } from '../../../test/support/clients/aws-signer.ts';
 import { SignatureVerifier, type SignedRequest } from './sigv4.ts';
@@ -67,7 +67,7 @@ describe('SignatureVerifier.verify()', () => {
   test('accepts any body and any header values', async () => {
     const header = fc.stringMatching(/^[a-z0-9 ;=/.+-]{1,40}$/);
     await fc.assert(
-      fc.asyncProperty(fc.string(), header, async (body, value) => {
+      fc.property(fc.string(), header, async (body, value) => {
         expect(nameOf(await sign({ body, headers: { 'x-amz-extra': value } }))).toBe('accepted');
       }),
       { numRuns: 50 },

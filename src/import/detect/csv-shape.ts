@@ -107,7 +107,7 @@ export function distinct(rows: readonly SampleRow[]): readonly SampleRow[] {
 export function firstTable(rows: readonly SampleRow[]): readonly SampleRow[] {
   const hasValues = rows.map(({ cells }) => cells.some(isValue));
   const isNames = (at: number) => !hasValues[at] && nameCount(rows[at]!.cells) > 1;
-  for (let start = hasValues.indexOf(true); start >= 0; ) {
+  for (let start = hasValues.indexOf(true); start >= 0;) {
     const next = rows.findIndex(
       ({ line, cells }, at) =>
         at > start && isNames(at) && (cells.some(isTimeName) || line > rows[at - 1]!.line + 1),

@@ -1,7 +1,8 @@
 /** The texts of a Parquet file are those that DuckDB gives its values. */
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { parquetWriteBuffer } from 'hyparquet-writer';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { withEngine } from '../../cli/transfer/local-engine.ts';
 import { readRows } from '../../engine/api.ts';
@@ -137,4 +138,19 @@ test('a page that does not match its checksum is refused', async () => {
   expect((await read()).map(({ values }) => values)).toEqual([[21.5], [22.5]]);
   bytes[bytes.indexOf(new Uint8Array(Float64Array.of(21.5).buffer)) + 7]! ^= 1;
   await expect(read()).rejects.toThrow('column v: a page is damaged, as its checksum shows');
+});
+
+test('a column may have only a logical type', async () => {
+  const path = join(directory, 'logical.parquet');
+  const column = { type: 'INT32', repetition_type: 'REQUIRED' } as const;
+  const bytes = parquetWriteBuffer({
+    columnData: [{ name: 'day', data: [20_000] }],
+    schema: [
+      { name: 'root', num_children: 1 },
+      { ...column, name: 'day', logical_type: { type: 'DATE' } },
+    ],
+  });
+  await writeFile(path, new Uint8Array(bytes));
+  const rows = await rowsIn((await openParquet(await fileAt(path))).groups);
+  expect(rows.map(({ cells }) => cells)).toEqual([['2024-10-04']]);
 });

@@ -162,7 +162,8 @@ function typeOf({ element, children }: SchemaTree): StoredType {
   if (children.length > 0 || element.repetition_type === 'REPEATED') return 'varchar';
   if (logical?.type === 'TIME' || converted.startsWith('TIME_')) return 'varchar';
   const isTimestamp = logical?.type === 'TIMESTAMP' || converted.startsWith('TIMESTAMP_');
-  if (isTimestamp || converted === 'DATE' || type === 'INT96') return 'timestamp';
+  const isDate = logical?.type === 'DATE' || converted === 'DATE';
+  if (isTimestamp || isDate || type === 'INT96') return 'timestamp';
   const scale = decimalScale(element);
   if (scale !== undefined) return scale === 0 ? 'bigint' : 'double';
   if (type === 'FLOAT' || type === 'DOUBLE' || logical?.type === 'FLOAT16') return 'double';
@@ -174,7 +175,8 @@ function typeOf({ element, children }: SchemaTree): StoredType {
 function textOf({ element, children }: SchemaTree): TextOf {
   const { type, converted_type: converted = '', logical_type: logical } = element;
   if (children.length > 0 || element.repetition_type === 'REPEATED') return nestedText;
-  if (converted === 'DATE') return (value) => timeText(value as bigint).slice(0, 10);
+  if (logical?.type === 'DATE' || converted === 'DATE')
+    return (value) => timeText(value as bigint).slice(0, 10);
   if (logical?.type === 'TIME' || converted.startsWith('TIME_')) {
     const unit = { MILLIS: 1_000_000n, MICROS: 1000n, NANOS: 1n };
     const named = logical?.type === 'TIME' ? logical.unit : undefined;
@@ -188,7 +190,7 @@ function textOf({ element, children }: SchemaTree): TextOf {
   const scale = decimalScale(element);
   if (scale !== undefined)
     return (value) => decimalText(value as number | bigint | Uint8Array, scale);
-  if (converted === 'JSON') return nestedText;
+  if (logical?.type === 'JSON' || converted === 'JSON') return nestedText;
   if (type === 'FLOAT') return (value) => doubleOf(shortest(value as number));
   return type === 'DOUBLE' ? doubleOf : String;
 }

@@ -1,5 +1,5 @@
 /** Parsing a file in blocks gives the same rows, lines and errors as reading it row by row. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { recordsOf } from '../../codecs/columns/column-reader.ts';
 import type { CsvLayout } from '../detect/csv-layout.ts';
@@ -118,7 +118,7 @@ test('in any notation of times and numbers', async () => {
     return fc.tuple(fc.array(line, { minLength: 1, maxLength: 8 }), mapping);
   });
   await fc.assert(
-    fc.asyncProperty(files, async ([lines, mapping]) => {
+    fc.property(files, async ([lines, mapping]) => {
       const parsers = blockParsers();
       const expected = await read(lines, { mapping, parsers: SEQUENTIAL });
       expect((await read(lines, { mapping, parsers })).result).toEqual(expected.result);

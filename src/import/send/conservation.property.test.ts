@@ -3,7 +3,7 @@
  * rejected, or reported as ignored, and each stored value is in the column that its header names.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { scaled } from '../../../test/harness/scale.ts';
 import { storeOf } from '../../../test/support/inputs/packed-files.ts';
@@ -85,7 +85,7 @@ function linesOf(
 
 test('cells in = stored + rejected + ignored', async () => {
   const sections = fc.array(section, { minLength: 1, maxLength: 3 });
-  const property = fc.asyncProperty(
+  const property = fc.property(
     sections,
     fc.constantFrom(',', ';', '\t'),
     async (all, separator) => {

@@ -2,7 +2,7 @@
  * Large files are surveyed in blocks or as vectors, and Parquet is converted by column. Both must
  * give what reading each row by itself gives, also if an unusual value comes late.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parquetWriteBuffer } from 'hyparquet-writer';
 import { expect, test } from 'vitest';
 import { scaled } from '../../../test/harness/scale.ts';
@@ -79,7 +79,7 @@ test('a CSV file that is skimmed gets the mapping of one that is read in full', 
     tallied += found?.rows ?? 0;
     return found;
   };
-  const property = fc.asyncProperty(
+  const property = fc.property(
     columns,
     fc.array(odd, { maxLength: 2 }),
     async (cellsOf, changes) => {
@@ -170,7 +170,7 @@ async function outcomesOf(store: FileStore, mapping: Mapping) {
 
 test('a Parquet file that is read by column gives the mapping and the records of its rows', async () => {
   let records = 0;
-  const property = fc.asyncProperty(parquetFiles, async (store) => {
+  const property = fc.property(parquetFiles, async (store) => {
     const decision = await decisionOf(store, 'a.parquet', { sampleRows: Number.POSITIVE_INFINITY });
     expect(await decisionOf(store, 'a.parquet', { sampleRows: 500 })).toEqual(decision);
     if (!('mapping' in decision)) return;

@@ -70,7 +70,7 @@ export class RowSender {
     const refused: Rejection[] = [];
     let repeated = 0;
     let isRetry = false;
-    for (let open = batches; open.length > 0; ) {
+    for (let open = batches; open.length > 0;) {
       const outcomes = await this.#post(open);
       const again: ColumnBatch[] = [];
       let failure = outcomes instanceof Error ? outcomes : undefined;

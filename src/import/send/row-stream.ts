@@ -149,7 +149,7 @@ export class RowStream {
 
   /** Sends the parts, and asks until the server takes more, or has finished. */
   async #exchange(parts: Uint8Array[], sequence: number, isLast: boolean): Promise<void> {
-    for (let isOver = false; !isOver; ) {
+    for (let isOver = false; !isOver;) {
       const body = this.#bodyOf([
         ...parts.splice(0),
         this.#poll({ Sequence: sequence, IsLast: isLast }),

@@ -98,7 +98,7 @@ async function sendRows(store: FileStore, source: BatchSource, options: SendOpti
   };
   const readAgain = readerOf(store, source);
   let { deliveries } = source;
-  for (let fruitless = 0, streamCount = 0; ; ) {
+  for (let fruitless = 0, streamCount = 0; ;) {
     const start = from;
     const { isLarge, batches } = await lookAhead(
       importBatches(store, { ...source, deliveries, from }),

@@ -1,6 +1,6 @@
 /** Doubles and plain times take short cuts, which must give what their text gives. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { scaled } from '../../../test/harness/scale.ts';
 import type { Mapping } from '../infer/mapping.ts';
@@ -8,7 +8,7 @@ import { readNumber, shortDecimal } from '../infer/number-text.ts';
 import { cellOf } from '../read/rows.ts';
 import { RecordBuilder } from './record-builder.ts';
 
-test('a short decimal has the value of its text, and is no number with a decimal comma', () => {
+test('a short decimal has the value of its text, and is no number with a decimal comma', async () => {
   const unit = fc.constantFrom(...'-..00123456789');
   let found = 0;
   const property = fc.property(fc.string({ unit, maxLength: 18, size: 'max' }), (text) => {
@@ -17,11 +17,11 @@ test('a short decimal has the value of its text, and is no number with a decimal
     found++;
     expect([value, readNumber(text, ',')]).toEqual([Number(text), undefined]);
   });
-  fc.assert(property, { numRuns: scaled(5000) });
+  await fc.assert(property, { numRuns: scaled(5000) });
   expect(found).toBeGreaterThan(scaled(100));
 });
 
-test('typed rows are sent like their cells', () => {
+test('typed rows are sent like their cells', async () => {
   const time = fc.constantFrom<string | number | null>(
     ...[
       '2026-10-25 01:30:00',
@@ -48,5 +48,5 @@ test('typed rows are sent like their cells', () => {
       expect(typed.appendValues(row, id)).toBe(plain.append(row.map(cellOf), id));
     expect(typed.writer.take()).toEqual(plain.writer.take());
   });
-  fc.assert(property, { numRuns: scaled(500) });
+  await fc.assert(property, { numRuns: scaled(500) });
 });

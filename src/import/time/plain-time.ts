@@ -76,7 +76,7 @@ export function isPlainTime(bytes: Uint8Array, start: number, end: number): bool
   if (Number.isNaN(daySeconds(bytes, start) + clockSeconds(bytes, start + 10))) return false;
   let at = start + SECONDS_LENGTH;
   if (at + 1 < end && bytes[at] === POINT && isDigit(bytes[at + 1]!))
-    for (at++; at < end && at < start + DECIMALS_END && isDigit(bytes[at]!); ) at++;
+    for (at++; at < end && at < start + DECIMALS_END && isDigit(bytes[at]!);) at++;
   return at === end || !Number.isNaN(offsetSeconds(bytes, at, end));
 }
 

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
 import { writeLines } from '../../../test/support/components/line-reader.ts';
 import { newIngest } from '../../../test/support/components/new-ingest.ts';
@@ -6,11 +6,11 @@ import { SeriesHasher, spaceOf } from '../../memory/api.ts';
 import { unpackBytes } from './packed-strings.ts';
 import { Series } from './series.ts';
 
-test('packed values keep their text, their size and the stored coordinate of their series', () => {
+test('packed values keep their text, their size and the stored coordinate of their series', async () => {
   const text = fc.oneof(fc.string({ unit: 'binary' }), fc.string({ minLength: 95 }));
   const dimension = fc.record({ name: text, value: text });
   const lists = fc.uniqueArray(dimension, { minLength: 1, selector: ({ name }) => name });
-  fc.assert(
+  await fc.assert(
     fc.property(text, lists, fc.boolean(), (measureName, dimensions, isByMeasure) => {
       const names = dimensions.map(({ name }) => name);
       const values = dimensions.map(({ value }) => value);

@@ -128,7 +128,7 @@ export class RuleScheduler {
 
   /** Databases take turns, so that many rules in one of them do not hold up the others. */
   #startEvaluations(): void {
-    for (let hasStarted = true; hasStarted; ) {
+    for (let hasStarted = true; hasStarted;) {
       hasStarted = false;
       for (const [key, rules] of [...this.#running]) {
         const { accountId } = rules.name;

@@ -68,7 +68,7 @@ export async function escapesByBackslash(content: AsyncIterable<Uint8Array>): Pr
   let isAfter = false;
   let hasAny = false;
   for await (const chunk of content) {
-    for (let at = isAfter ? 0 : chunk.indexOf(BACKSLASH); at >= 0 && at < chunk.length; ) {
+    for (let at = isAfter ? 0 : chunk.indexOf(BACKSLASH); at >= 0 && at < chunk.length;) {
       if (isAfter) {
         if (chunk[at] !== BACKSLASH && chunk[at] !== QUOTE) return false;
         isAfter = false;

@@ -28,8 +28,7 @@ const COMPRESSION_LEVEL = 6;
 
 /** The column that rows are sorted by first. A dimension that the layout lacks has no effect. */
 export type SortKey =
-  | { readonly kind: 'measure' }
-  | { readonly kind: 'dimension'; readonly dimensionId: number };
+  { readonly kind: 'measure' } | { readonly kind: 'dimension'; readonly dimensionId: number };
 
 export interface WritePlan {
   readonly layout: ObjectLayout;

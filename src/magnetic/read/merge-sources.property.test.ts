@@ -2,7 +2,7 @@
  * Merging sources in SQL against the rule applied row by row, in the order in which they arrived.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { scaled } from '../../../test/harness/scale.ts';
 import {
@@ -55,7 +55,7 @@ const anySource = fc.uniqueArray(anyRow, { selector: keyOf, minLength: 1, maxLen
 describe('merging sources', () => {
   it('keeps and amends the rows that the version rule does', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(anySource, { minLength: 1, maxLength: 4 }), async (sources) => {
+      fc.property(fc.array(anySource, { minLength: 1, maxLength: 4 }), async (sources) => {
         const merge = mergeOf(sources);
         const expected = applyVersionRule(sources.flat());
         const merged = await readRows(bench.engine, mergedRelation(merge));

@@ -1,7 +1,7 @@
 /** Columns that are read without an engine have the values that DuckDB reads, however it wrote them. */
 
 import { readFile, writeFile } from 'node:fs/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { scaled } from '../../../test/harness/scale.ts';
 import {
@@ -137,7 +137,7 @@ it('has the same values in every column, and in any range of rows', async () => 
   });
   let objects = 0;
   await fc.assert(
-    fc.asyncProperty(random, async ({ columns: texts, time, rows, range }) => {
+    fc.property(random, async ({ columns: texts, time, rows, range }) => {
       const items = Object.entries(texts).map(
         ([name, text]) => `(${text})::${TYPES[name as keyof typeof TYPES]} AS ${name}`,
       );

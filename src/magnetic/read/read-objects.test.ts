@@ -1,6 +1,6 @@
 /** Reading objects back: every value, columns that differ between objects, predicates. */
 import { mkdir, rename } from 'node:fs/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import {
   heldBy,
@@ -55,7 +55,7 @@ describe('objectsRelation()', () => {
     });
     const rowLists = fc.array(anyRow, { minLength: 1, maxLength: 40 });
     await fc.assert(
-      fc.asyncProperty(rowLists, async (rows) => {
+      fc.property(rowLists, async (rows) => {
         const object = await written(bench, rows);
         const read = await readObjects(bench.engine, {
           objects: [object],

@@ -176,7 +176,7 @@ async function pageListOf(file: ObjectReader, column: ColumnContent): Promise<Pa
     const { type, codec, offset, bytes } = file.pagesOf(group, column);
     format = { type, codec };
     const values = column.kind === 'time' ? viewOf(await file.read(group, column), 'bigint') : null;
-    for (let from = 0, row = 0; row < group.until - group.from; ) {
+    for (let from = 0, row = 0; row < group.until - group.from;) {
       const header = readPageHeader(bytes, from);
       const until = header.end + header.compressedLength;
       const range = [offset + from, until - from, crc32(bytes.subarray(from, until))] as const;

@@ -122,7 +122,7 @@ async function cellBounds(
   for (const group of file.groups) {
     const times = viewOf(await file.read(group, { kind: 'time' }), 'bigint');
     sink?.add({ kind: 'time' }, times);
-    for (let from = group.from; from < group.until; ) {
+    for (let from = group.from; from < group.until;) {
       const end = assertDefined(starts[series + 1], 'the end of a series');
       const until = Math.min(group.until, end);
       builder.add(series, times.bigints.subarray(from - group.from, until - group.from));

@@ -61,7 +61,7 @@ export class CellBuilder {
 
   /** Adds the times of the next rows, which are all of one series. */
   add(series: number, times: BigInt64Array): void {
-    for (let from = 0; from < times.length; ) {
+    for (let from = 0; from < times.length;) {
       const time = times[from]!;
       const isNew =
         this.#cells === 0 || this.#series[this.#cells - 1] !== series || time >= this.#untilTime;
@@ -127,7 +127,7 @@ export class StatisticsBuilder {
 
   /** Adds the values of the next rows. */
   add(values: VectorView): void {
-    for (let from = 0; from < values.rows; ) {
+    for (let from = 0; from < values.rows;) {
       const left = this.#cellRows[this.#cell]! - this.#added;
       assert(left > 0, 'every row belongs to a cell');
       const until = Math.min(values.rows, from + left);

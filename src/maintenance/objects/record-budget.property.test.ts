@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { GenerationId, Nanos, TableId, TileId } from '../../base/brand.ts';
 import { OBJECT_LISTED_BYTES_MAX } from '../../base/limits/store.ts';
@@ -52,7 +52,7 @@ function layoutOf(dimensions: number[], columns: number[]): ObjectLayout {
 
 const upTo = (max: number) => fc.oneof(fc.nat(20), fc.nat(max), fc.constant(max));
 
-test('the record of a seal fits, whatever the table, the rows and the objects are like', () => {
+test('the record of a seal fits, whatever the table, the rows and the objects are like', async () => {
   const sizes = {
     labels: upTo(LABELS_PER_TABLE_MAX),
     attributes: upTo(1024),
@@ -61,7 +61,7 @@ test('the record of a seal fits, whatever the table, the rows and the objects ar
     outputs: upTo(100_000),
     generations: upTo(1000),
   };
-  fc.assert(
+  await fc.assert(
     fc.property(fc.record(sizes), (size) => {
       const [dimensions, columns] = [range(size.labels), range(size.attributes, 1000)];
       const schema = { dimensions, attributes: columns } as unknown as TableSchema;

@@ -1,6 +1,6 @@
 /** What re-tiling guarantees, checked on a model of steady fleets with objects of the default size. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { scaled } from '../../../test/harness/scale.ts';
 import {
@@ -34,7 +34,7 @@ function settled(
   return fleet;
 }
 
-test('a row is written at most four times, in windows that retention allows', () => {
+test('a row is written at most four times, in windows that retention allows', async () => {
   const shapes = fc.record({
     series: fc.integer({ min: 6000, max: 1_500_000 }),
     intervalSeconds: fc.constantFrom(SCRAPES, 60, METERS),
@@ -47,7 +47,7 @@ test('a row is written at most four times, in windows that retention allows', ()
     const hours = fleet.objects.map(({ minTime, maxTime }) => Number((maxTime - minTime) / HOUR));
     expect(Math.max(...hours)).toBeLessThanOrEqual(1.5 * shape.magneticDays);
   });
-  fc.assert(property, { numRuns: scaled(20) });
+  await fc.assert(property, { numRuns: scaled(20) });
 });
 
 describe.each([

@@ -1,6 +1,6 @@
 /** Properties of the maintenance policy over many steps. Objects are modelled by their metadata. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { scaled } from '../../../test/harness/scale.ts';
 import type { GenerationId, Nanos, TableId, TileId } from '../../base/brand.ts';
@@ -123,13 +123,13 @@ class Table {
 
 const isSmall = ({ rows }: TileObject): boolean => rows < objectRowsMax / 4;
 
-test('tiles and objects converge to few, and rows are rewritten a few times at most', () => {
+test('tiles and objects converge to few, and rows are rewritten a few times at most', async () => {
   const flush = fc.record({
     rows: fc.oneof(...[10, 3000, 60_000, 700_000].map((max) => fc.integer({ min: 1, max }))),
     lateAt: fc.option(fc.nat()),
     settles: fc.option(fc.nat(), { freq: 2 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(flush, { maxLength: 120, size: 'max' }), fc.nat(), (flushes, choice) => {
       const table = new Table();
       for (const { rows, lateAt, settles } of flushes) {
@@ -165,7 +165,7 @@ test.each([
   expect(table.rewrittenRows / table.flushedRows).toBeLessThanOrEqual(each.rewritesMax);
 });
 
-test('a tile gets no task before its next deadline, other than its expiry', () => {
+test('a tile gets no task before its next deadline, other than its expiry', async () => {
   const time = fc.integer({ min: -300, max: 20 });
   const state = fc.record({
     times: fc.tuple(time, time, time).map((times) => times.sort((a, b) => a - b)),
@@ -175,7 +175,7 @@ test('a tile gets no task before its next deadline, other than its expiry', () =
     ageMinutes: fc.nat({ max: 15 }),
     deletedMinute: fc.option(fc.integer({ min: -1440, max: -1100 }), { freq: 2 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(state, ({ times, end, sealed, rows, ageMinutes, deletedMinute }) => {
       const [oldest, newest, last] = times.map(minute) as [Nanos, Nanos, Nanos];
       const object = sealed === 'oldest' ? objectOf(oldest, oldest, 1) : objectOf(last, last, 1);

@@ -189,7 +189,7 @@ export class TileScheduler {
   /** Runs passes until one finds nothing to do. Resolves with the pause before the next one. */
   async #passInBackground(): Promise<number> {
     // Each pass is queued by itself, so that a backlog does not hold up mutations.
-    for (let hasWorked = this.#tasks.isIdle; hasWorked && !this.#isStopped; ) {
+    for (let hasWorked = this.#tasks.isIdle; hasWorked && !this.#isStopped;) {
       hasWorked = false;
       await this.#queue(async () => {
         hasWorked = !this.#isStopped && (await this.#pass({ rests: true }));

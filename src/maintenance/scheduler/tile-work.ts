@@ -156,7 +156,7 @@ export class TileWork {
     drained: readonly GenerationId[],
     options: SealOptions = {},
   ): Promise<void> {
-    for (let hasMore = true; hasMore; ) {
+    for (let hasMore = true; hasMore;) {
       hasMore = false;
       await this.#commits.reading(id, async (found) => {
         const all = found.tile.frozen.filter((generation) => drained.includes(generation));

@@ -54,7 +54,7 @@ export async function mergeRows(
   const merger = new Merger(sources, onMatch);
   if (isFirst.includes(0)) await merger.readTimesAndVersions();
   const cursorOf = cursorsOf(sources);
-  for (let at = 0; at < runs.length; ) {
+  for (let at = 0; at < runs.length;) {
     const cursors = [cursorOf(runs[at++]!)];
     while (at < runs.length && isFirst[at] === 0) cursors.push(cursorOf(runs[at++]!));
     merger.addSeries(cursors);

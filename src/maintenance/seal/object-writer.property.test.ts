@@ -6,7 +6,7 @@
 import { execFileSync } from 'node:child_process';
 import { readFile, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parquetReadObjects } from 'hyparquet';
 import { compressors } from 'hyparquet-compressors';
 import { afterAll, expect, test } from 'vitest';
@@ -185,7 +185,7 @@ async function expectSameForEngine(path: string, columns: Columns): Promise<void
 }
 
 test('DuckDB, hyparquet and the decoder read what was written', needs('zstd'), async () => {
-  const property = fc.asyncProperty(anyColumns, async ({ make }) => {
+  const property = fc.property(anyColumns, async ({ make }) => {
     const columns = make();
     const path = await write(columns, { isRetiled: true });
     await expectDecoded(ObjectReader, path, columns);
@@ -210,7 +210,7 @@ test('the previous release decodes what was written', needs('zstd', 'history'), 
   await symlink(join(ROOT, 'node_modules'), `${bench.directory}/node_modules`);
   const released = await import(`${bench.directory}/src/magnetic/object-reader.ts`);
   const reader: Reader = released.ObjectReader;
-  const property = fc.asyncProperty(anyColumns, async ({ make }) => {
+  const property = fc.property(anyColumns, async ({ make }) => {
     const columns = make();
     await expectDecoded(reader, await write(columns, { isRetiled: true }), columns);
   });
@@ -248,7 +248,7 @@ test(
       size: 'max',
     });
     // The longer run of NULLs fills the first row group.
-    const property = fc.asyncProperty(fc.constantFrom(0, 62_000), runs, async (nulls, others) => {
+    const property = fc.property(fc.constantFrom(0, 62_000), runs, async (nulls, others) => {
       const all = [[null, nulls], ['cpu', 3], ...others] as const;
       const [own, reference] = [await writeRuns(all, true), await writeRuns(all, false)];
       for (const condition of ['true', "measure_name = 'cpu'", "measure_name > 'é'"]) {

@@ -50,7 +50,7 @@ export async function forEachSlice(
 ): Promise<void> {
   let rowsMax = aligned(pieceBytes / CELL_BYTES);
   let fits = 0;
-  for (let { from } = range; from < range.until; ) {
+  for (let { from } = range; from < range.until;) {
     const until = Math.min(range.until, from + rowsMax);
     const isSmallest = until - from <= ROWS_MIN;
     const bytesMax = until - from > SCAN_ROWS_MAX ? pieceBytes : SEAL_PIECE_BYTES;

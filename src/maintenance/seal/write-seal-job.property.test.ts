@@ -1,6 +1,6 @@
 /** Seals and compactions of random rows give what the version rule gives row by row. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { scaled } from '../../../test/harness/scale.ts';
 import { type PlainRow, SCHEMA } from '../../../test/support/components/objects.ts';
@@ -45,31 +45,28 @@ const anyStep = fc.record({
 
 test('keeps, amends, rejects and displaces the right rows, and writes them in order', async () => {
   const seen = { rejected: 0, displaced: 0 };
-  const property = fc.asyncProperty(
-    fc.array(anyStep, { minLength: 1, maxLength: 4 }),
-    async (steps) => {
-      let objects: readonly TileObject[] = [];
-      let stored: readonly PlainRow[] = [];
-      for (const step of steps) {
-        if (step.generations.length + objects.length === 0) continue;
-        const expected = applyVersionRule([...stored, ...step.generations.flat()]);
-        const result = await bench.seal(SCHEMA, { ...step, objects });
-        ({ objects } = result);
-        ({ stored } = expected);
-        expect(canonical(await bench.rowsOf(SCHEMA, objects))).toEqual(canonical(stored));
-        expect(canonical(result.rejected)).toEqual(canonical(expected.rejected));
-        expect(canonical(await bench.rowsOf(SCHEMA, result.displaced))).toEqual(
-          canonical(expected.displaced),
-        );
-        for (const object of result.added) await expectWellFormed(object);
-        for (const [at, { minTime }] of result.added.entries()) {
-          if (at > 0) expect(minTime).toBeGreaterThan(result.added[at - 1]!.maxTime);
-        }
-        seen.rejected += result.rejected.length;
-        seen.displaced += result.displaced.length;
+  const property = fc.property(fc.array(anyStep, { minLength: 1, maxLength: 4 }), async (steps) => {
+    let objects: readonly TileObject[] = [];
+    let stored: readonly PlainRow[] = [];
+    for (const step of steps) {
+      if (step.generations.length + objects.length === 0) continue;
+      const expected = applyVersionRule([...stored, ...step.generations.flat()]);
+      const result = await bench.seal(SCHEMA, { ...step, objects });
+      ({ objects } = result);
+      ({ stored } = expected);
+      expect(canonical(await bench.rowsOf(SCHEMA, objects))).toEqual(canonical(stored));
+      expect(canonical(result.rejected)).toEqual(canonical(expected.rejected));
+      expect(canonical(await bench.rowsOf(SCHEMA, result.displaced))).toEqual(
+        canonical(expected.displaced),
+      );
+      for (const object of result.added) await expectWellFormed(object);
+      for (const [at, { minTime }] of result.added.entries()) {
+        if (at > 0) expect(minTime).toBeGreaterThan(result.added[at - 1]!.maxTime);
       }
-    },
-  );
+      seen.rejected += result.rejected.length;
+      seen.displaced += result.displaced.length;
+    }
+  });
   await fc.assert(property, { numRuns: scaled(20, 5) });
   expect(seen.rejected).toBeGreaterThan(0);
   expect(seen.displaced).toBeGreaterThan(0);

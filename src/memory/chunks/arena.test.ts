@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MEMORY_SLAB_BYTES } from '../../base/limits/store.ts';
 import { SharedArena } from './arena.ts';
@@ -81,13 +81,13 @@ describe('the arena', () => {
     expect(arena.reservedBytes).toBe(MEMORY_SLAB_BYTES);
   });
 
-  it('never allocates a byte twice, or one that a pin protects', () => {
+  it('never allocates a byte twice, or one that a pin protects', async () => {
     const step = fc.oneof(
       { weight: 4, arbitrary: fc.integer({ min: 1, max: 3_000_000 }) },
       { weight: 4, arbitrary: fc.constantFrom('retire', 'pin', 'unpin') },
       { weight: 2, arbitrary: fc.constantFrom('lend', 'take back') },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 120, size: 'max' }), fc.nat(), (steps, choice) => {
         const arena = new SharedArena();
         const live: { address: number; bytes: number }[] = [];

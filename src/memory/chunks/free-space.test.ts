@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { FreeSpace } from './free-space.ts';
 import { CLASS_UNITS, classOf, SLAB_UNITS, slabOf } from './slabs.ts';
@@ -25,12 +25,12 @@ describe('the free space of the slabs', () => {
     expect(space.slabs.buffers.length).toBe(6);
   });
 
-  it('never hands out overlapping blocks', () => {
+  it('never hands out overlapping blocks', async () => {
     const step = fc.record({
       bytes: fc.constantFrom(1000, 5000, 70_000, 500_000, 3_000_000),
       keptEvery: fc.integer({ min: 2, max: 40 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { minLength: 4, maxLength: 8 }), (steps) => {
         const space = new FreeSpace();
         let live: Block[] = [];

@@ -161,7 +161,7 @@ export class FreeSpace {
 
   /** Puts a range of addresses on the free lists, as the largest blocks that fit in it. */
   #recycle(from: Address, until: Address): void {
-    for (let address = from; address < until; ) {
+    for (let address = from; address < until;) {
       const sizeClass = largestClassIn(until - address);
       this.#free[sizeClass]!.push(address);
       address += CLASS_UNITS[sizeClass]!;

@@ -136,7 +136,7 @@ export class ChunkLayout {
   }
 
   #search(columnId: number, from: number, until: number): number {
-    for (let low = from, high = until; low < high; ) {
+    for (let low = from, high = until; low < high;) {
       const middle = (low + high) >>> 1;
       const id = this.idAt(middle);
       if (id === columnId) return middle;

@@ -1,6 +1,6 @@
 /** The encodings of times and versions, as the memory store chooses them. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { scaled } from '../../../test/harness/scale.ts';
 import { SHARD, seriesNamed, TABLE, TILE } from '../../../test/support/models/memory-model.ts';
@@ -52,7 +52,7 @@ test('every snapshot keeps its times and versions while the encodings change', a
     version: fc.constantFrom(1n, 1n, 1n, 2n, 2n ** 32n + 1n),
   });
   const start = fc.constantFrom(-(2n ** 62n), -5n * 10n ** 9n, 18n * 10n ** 17n);
-  const property = fc.asyncProperty(start, fc.array(run, { maxLength: 6 }), async (first, runs) => {
+  const property = fc.property(start, fc.array(run, { maxLength: 6 }), async (first, runs) => {
     const { store, write, read } = await newStore();
     const model = new Map<bigint, bigint>();
     const seen: [TileSnapshot, string][] = [];

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   ALL_TIME,
@@ -143,7 +143,7 @@ describe('a WAL entry', () => {
     const change = fc.tuple(fc.nat(bytes!.length - 1), fc.nat(255));
     let refused = 0;
     await fc.assert(
-      fc.asyncProperty(fc.array(change, { minLength: 1, maxLength: 3 }), async (changes) => {
+      fc.property(fc.array(change, { minLength: 1, maxLength: 3 }), async (changes) => {
         const damaged = bytes!.slice();
         for (const [at, byte] of changes) damaged[at] = byte;
         try {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { SharedArena } from '../chunks/arena.ts';
 import { Dictionary, DictionaryReader } from './dictionary.ts';
@@ -8,8 +8,8 @@ function readerOf(arena: SharedArena, dictionary: Dictionary): DictionaryReader 
 }
 
 describe('the dictionary', () => {
-  it('maps each string to one stable code and back', () => {
-    fc.assert(
+  it('maps each string to one stable code and back', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.string({ unit: 'grapheme', maxLength: 40 })), (texts) => {
         const arena = new SharedArena();
         const dictionary = new Dictionary(arena);
@@ -27,10 +27,10 @@ describe('the dictionary', () => {
     );
   });
 
-  it('gives a string the same code whether it comes as bytes or not', () => {
+  it('gives a string the same code whether it comes as bytes or not', async () => {
     const dictionary = new Dictionary(new SharedArena());
     const ascii = fc.string({ minLength: 36, maxLength: 44 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(ascii, fc.string({ unit: 'grapheme', maxLength: 50 })), (text) => {
         const bytes = Buffer.from(`<${text}>`);
         const code = dictionary.internUtf8({ bytes, from: 1, length: bytes.length - 2 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { SharedArena } from '../chunks/arena.ts';
 import { InternCursor, InternTable } from './intern-table.ts';
@@ -10,11 +10,11 @@ function keyOf({ buffer }: ArrayBufferView, hash: number) {
 describe('an intern table', () => {
   const arena = new SharedArena();
 
-  it('numbers byte strings as a Map would, even if their hashes collide', () => {
+  it('numbers byte strings as a Map would, even if their hashes collide', async () => {
     const string = fc
       .tuple(fc.constantFrom(0, 1, 60, 200, 1023, 70_000), fc.nat(30))
       .map(([length, last]) => new Uint8Array(length).fill(last, -1));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(string, { maxLength: 80, size: 'max' }), (strings) => {
         const table = new InternTable(arena);
         const cursor = new InternCursor(arena.slabs);

@@ -1,11 +1,11 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { InvertedIndex } from './inverted-index.ts';
 
-test('the inverted index finds the series that a scan would, in lists of any length', () => {
+test('the inverted index finds the series that a scan would, in lists of any length', async () => {
   const code = fc.oneof(fc.nat(1), fc.nat(30));
   const all = fc.array(fc.tuple(code, code), { maxLength: 700, size: 'max' });
-  fc.assert(
+  await fc.assert(
     fc.property(all, fc.nat(1), fc.uniqueArray(code), (series, column, codes) => {
       const index = new InvertedIndex({ charge: () => {} });
       for (const [id, own] of series.entries()) {

@@ -100,7 +100,7 @@ export class InvertedIndex {
       return from + 1;
     }
     const blocks = this.#blocks;
-    for (let at = from + count; at > from; ) {
+    for (let at = from + count; at > from;) {
       const last = at - from - 1;
       const filled = (last % blockSeriesAt(last)) + 1;
       for (let i = filled; i > 0; i--) ids[--at] = blocks[head + i]!;

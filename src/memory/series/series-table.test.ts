@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { SharedArena } from '../chunks/arena.ts';
 import type { SeriesDefinition } from '../contract.ts';
@@ -37,10 +37,10 @@ describe('the series table', () => {
     expect(table.resolve(definition(['a', 'b']))).not.toBe(table.resolve(other));
   });
 
-  it('resolves and selects many series as a list would', () => {
+  it('resolves and selects many series as a list would', async () => {
     const value = fc.option(fc.constantFrom('a', 'b', 'c'), { nil: undefined });
     const series = fc.tuple(value, value, value, fc.constantFrom('m', 'n'));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(series, { maxLength: 200, size: 'max' }), (all) => {
         const table = newTable();
         const keys = new Map<string, number>();
@@ -73,13 +73,13 @@ describe('the series table', () => {
     );
   });
 
-  it('stores and indexes sparse dimensions as a list would, with values that columns share', () => {
+  it('stores and indexes sparse dimensions as a list would, with values that columns share', async () => {
     const id = fc.oneof(fc.nat(3), fc.constantFrom(70, 900, 2047));
     const value = fc.oneof(fc.constantFrom('m', 'a'), fc.nat(40).map(String));
     const series = fc.uniqueArray(fc.record({ id, name: fc.constant(''), value }), {
       selector: (dimension) => dimension.id,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(series, { maxLength: 150, size: 'max' }),
         id,

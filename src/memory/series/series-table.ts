@@ -220,7 +220,7 @@ export class SeriesTable {
 /** Intersects two ascending lists, overwriting the first. */
 function intersection(ids: Int32Array, others: Int32Array): Int32Array {
   let end = 0;
-  for (let at = 0, other = 0; at < ids.length && other < others.length; ) {
+  for (let at = 0, other = 0; at < ids.length && other < others.length;) {
     if (ids[at]! > others[other]!) other++;
     else if (ids[at]! < others[other]!) at++;
     else ids[end++] = ids[at++]!;

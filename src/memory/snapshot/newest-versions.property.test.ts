@@ -3,7 +3,7 @@
  * version, or combined from rows that amend each other.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { scaled } from '../../../test/harness/scale.ts';
 import {
@@ -82,7 +82,7 @@ const textOf = (row: ModelRow): string => rowText({ ...row, version: 0n });
 test('each row appears once, in its newest version and with its amendments', async () => {
   const tiles = fc.array(fc.array(run, { maxLength: 5 }), { minLength: 1, maxLength: 4 });
   await fc.assert(
-    fc.asyncProperty(tiles, async (runs) => {
+    fc.property(tiles, async (runs) => {
       const log = new HandLog();
       const store = createMemoryStore({ memoryLimitBytes: 2 ** 30 });
       void store.own(SHARD, log);

@@ -306,7 +306,7 @@ function readerOf({ slabs, descriptor }: TileReader, slices: Int32Array, rows: n
 function slicesMarked(slice: Int32Array, marks: Uint8Array, mark: 0 | 1): Int32Array {
   const parts: number[] = [];
   const first = slice[SLICE.rowFrom]!;
-  for (let from = marks.indexOf(mark); from >= 0; ) {
+  for (let from = marks.indexOf(mark); from >= 0;) {
     const end = marks.indexOf(1 - mark, from);
     const until = end < 0 ? marks.length : end;
     const at = parts.length;

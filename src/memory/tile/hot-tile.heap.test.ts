@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { retainedBytes } from '../../../test/support/retained-bytes.ts';
 import type { GenerationId, TableId } from '../../base/brand.ts';
@@ -56,7 +56,7 @@ function write(tile: HotTile, rows: number, rowAt: (row: number) => Row): void {
 /** A pseudo-random choice of `count` numbers below `of`. */
 function someOf(count: number, of: number, seed: number): readonly number[] {
   const chosen = new Set<number>();
-  for (let state = Math.imul(seed + 1, 0x9e3779b1); chosen.size < count; ) {
+  for (let state = Math.imul(seed + 1, 0x9e3779b1); chosen.size < count;) {
     state = (Math.imul(state, 1103515245) + 12345) >>> 0;
     chosen.add(Math.floor((state / 2 ** 32) * of));
   }
@@ -146,7 +146,7 @@ describe('rows with changing fields', () => {
     expect(reader.descriptor.layouts.size).toBeLessThanOrEqual(TILE_EXACT_LAYOUTS_MAX + 1);
   });
 
-  it('are read back as a map of points would return them, in any order of time', () => {
+  it('are read back as a map of points would return them, in any order of time', async () => {
     const data = fc.record({
       width: fc.constantFrom(12, 40, 500),
       series: fc.constantFrom(1, 7, 400),
@@ -154,7 +154,7 @@ describe('rows with changing fields', () => {
       seed: fc.nat(1_000_000),
     });
     const arena = new SharedArena();
-    fc.assert(
+    await fc.assert(
       fc.property(data, ({ width, series, isInOrder, seed }) => {
         const tile = new HotTile(arena, IDS);
         const expected = new Map<string, string>();

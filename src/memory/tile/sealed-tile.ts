@@ -139,7 +139,7 @@ export class SealedTile {
   fill(column: SealedColumn, vector: VectorView | SealedCells, { from, until }: RowRange): void {
     const progress = this.#progress.get(column) ?? { chunk: 0, row: 0 };
     this.#progress.set(column, progress);
-    for (let row = from; row < until; ) {
+    for (let row = from; row < until;) {
       const pending = assertDefined(this.#pendingChunks[progress.chunk], 'a chunk for the row');
       const taken = Math.min(until - row, pending.rows - progress.row);
       this.#copy(column, vector, { block: pending.block, at: progress.row, row, taken });

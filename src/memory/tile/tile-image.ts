@@ -202,7 +202,7 @@ function seriesInts(
 
 /** Adds the series in the order of their ids in the new tile. Space coordinates are not needed. */
 function addSeries(tile: HotTile, series: Int32Array): void {
-  for (let at = 0; at < series.length; ) {
+  for (let at = 0; at < series.length;) {
     const measureCode = series[at]!;
     const end = at + 2 + 2 * series[at + 1]!;
     const dimensionIds: number[] = [];

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import {
   batchOf,
@@ -23,7 +23,7 @@ const stretches = fc.record({
 
 test('a tile overlaps exactly the time ranges in which it has a row', async () => {
   await fc.assert(
-    fc.asyncProperty(rows, stretches, async (written, elsewhere) => {
+    fc.property(rows, stretches, async (written, elsewhere) => {
       const store = createMemoryStore({ memoryLimitBytes: 2 ** 30 });
       const log = new HandLog();
       store.openGeneration(TILE, TABLE, SHARD);

@@ -65,7 +65,7 @@ function positionOf(hashes: Uint32Array, hash: number): number {
 function hasRowWithin({ series, chunks }: HotTile, id: number, ranges: BigInt64Array): boolean {
   const { records } = chunks;
   let chunk = series.firstChunk[id]!;
-  for (let at = 0; chunk >= 0 && at < ranges.length; ) {
+  for (let at = 0; chunk >= 0 && at < ranges.length;) {
     const record = chunk * STRIDE;
     const from = ranges[at]!;
     const to = ranges[at + 1]!;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { ABSENT } from '../samples.ts';
 import { mean, sum } from './statistics.ts';
@@ -14,7 +14,7 @@ const MOVES = fc.array(fc.tuple(fc.nat(3), fc.nat(4)), { minLength: 20 });
 test.each([
   ['sum', sum],
   ['mean', mean],
-] as const)('the %s of overlapping windows is that of each by itself', (kind, single) => {
+] as const)('the %s of overlapping windows is that of each by itself', async (kind, single) => {
   const loop = new Sums(kind);
   const property = fc.property(
     fc.array(VALUE, { minLength: 50 }),
@@ -36,5 +36,5 @@ test.each([
       expect(results).toEqual(expected.fill(0, 0, firstStep));
     },
   );
-  fc.assert(property);
+  await fc.assert(property);
 });

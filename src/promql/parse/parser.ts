@@ -67,7 +67,7 @@ class Parser {
   expression(lowest = 0): Expression {
     const cursor = this.#cursor;
     return cursor.nested(() => {
-      for (let left = this.#unary(); ; ) {
+      for (let left = this.#unary(); ;) {
         const operator = cursor.peek(OPERATOR)?.toLowerCase();
         if (operator === undefined || PRECEDENCE.get(operator)! < lowest) return left;
         cursor.take(OPERATOR);

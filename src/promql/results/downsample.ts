@@ -53,7 +53,7 @@ function rowsOf(samples: Samples, toMs: number, binMs: number): readonly number[
   while (finite < samples.count && Number.isFinite(values[finite])) finite++;
   samples.keep(finite, (at) => Number.isFinite(values[at]));
   const cells: number[] = [];
-  for (let first = 0, end = samples.after(toMs); first < end; ) {
+  for (let first = 0, end = samples.after(toMs); first < end;) {
     const endMs = Math.ceil(times[first]! / binMs) * binMs;
     let [until, resets] = [first + 1, 0];
     for (; until < end && times[until]! <= endMs; until++)

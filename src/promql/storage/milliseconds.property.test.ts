@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { floorDiv } from '../../base/numbers/arithmetic.ts';
 import { copyTimes } from './milliseconds.ts';
@@ -8,9 +8,9 @@ const nearBorder = fc
   .map(([ms, offset]) => ms * 1_000_000n + offset);
 const nanos = fc.oneof(nearBorder, fc.bigInt(-(2n ** 63n), 2n ** 63n - 1n));
 
-test('times are rounded down exactly, in short and in long ranges', () => {
+test('times are rounded down exactly, in short and in long ranges', async () => {
   const lengths = fc.constantFrom(0, 1, 31, 32, 33, 8191, 8193, 8300);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(nanos, { minLength: 1 }), lengths, (some, rows) => {
       const all = BigInt64Array.from({ length: rows + 3 }, (_, at) => some[at % some.length]!);
       const times = new Float64Array(rows + 2).fill(0.5);

@@ -4,13 +4,7 @@ import { ALERT_TEXT_CHARS_MAX } from '../../base/limits/alerts.ts';
 
 /** A number is a float64 and a bigint an integer. A map also stands for a structure with fields. */
 export type Value =
-  | string
-  | number
-  | bigint
-  | boolean
-  | undefined
-  | readonly Value[]
-  | ReadonlyMap<string, Value>;
+  string | number | bigint | boolean | undefined | readonly Value[] | ReadonlyMap<string, Value>;
 
 const VERB = /%([-+ 0#]*)(\d*)(?:\.(\d*))?(.)/gs;
 /** JavaScript writes at most this many exact digits of a number. */

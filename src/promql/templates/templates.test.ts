@@ -1,5 +1,5 @@
 /** The mistakes and limits of templates. test/clients/rule-files.test.ts compares their results with promtool. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { ServiceError } from '../../base/errors.ts';
 import { ALERT_TEXT_CHARS_MAX } from '../../base/limits/alerts.ts';
@@ -70,7 +70,7 @@ test('any sequence of words is either refused or expanded', async () => {
   const texts = fc
     .array(fc.constantFrom(...words), { maxLength: 6 })
     .map((all) => `{{ ${all.join(' ')} }}`);
-  const property = fc.asyncProperty(texts, async (text) => {
+  const property = fc.property(texts, async (text) => {
     try {
       expect(await expand(text)).toBeTypeOf('string');
     } catch (error) {

@@ -161,7 +161,7 @@ const DIGITS_NEXT = /^(?:[yuYxdDwekKhHmsSn]|M{1,2}(?!M)|L{1,2}(?!L))/;
 
 export function jodaPattern(pattern: string): DatePattern {
   const elements: DateElement[] = [];
-  for (let at = 0; at < pattern.length; ) {
+  for (let at = 0; at < pattern.length;) {
     const run = /^(?:([A-Za-z])\1*|'(?:[^']|'')*'|[^A-Za-z']+)/.exec(pattern.slice(at))?.[0];
     if (run === undefined) throw new Error(`Unterminated quote in pattern: ${pattern}`);
     at += run.length;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { losesDigits } from './exact-digits.ts';
 
@@ -23,9 +23,9 @@ test.each([
   expect(losesDigits(text, scale)).toBe(expected);
 });
 
-test('no way to print a double loses digits', () => {
+test('no way to print a double loses digits', async () => {
   const doubles = fc.double({ noNaN: true, min: 1e-6, max: 1e20 });
-  fc.assert(
+  await fc.assert(
     fc.property(doubles, fc.nat(40), (double, decimals) => {
       const texts = [String(-double), double.toPrecision(17), double.toFixed(decimals)];
       expect(texts.filter((text) => losesDigits(text))).toEqual([]);

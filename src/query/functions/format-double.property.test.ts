@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { formatDouble } from './format-double.ts';
 
@@ -7,8 +7,8 @@ function layoutOf(text: string): RegExp {
 }
 
 describe('formatDouble', () => {
-  it('formatDouble reads back as the same number, in Java layout', () => {
-    fc.assert(
+  it('formatDouble reads back as the same number, in Java layout', async () => {
+    await fc.assert(
       fc.property(fc.double({ noNaN: true, noDefaultInfinity: true }), (value) => {
         const text = formatDouble(value);
         expect(Object.is(Number(text), value)).toBe(true);

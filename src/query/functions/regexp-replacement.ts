@@ -8,7 +8,7 @@ type Replacement = readonly (string | number)[];
 
 export function readReplacement(text: string, regexp: Groups): Replacement {
   const pieces: (string | number)[] = [];
-  for (let at = 0; at < text.length; ) {
+  for (let at = 0; at < text.length;) {
     const rest = text.slice(at);
     const token = /^(?:\\([\s\S])|\$\{([A-Za-z][A-Za-z0-9]*)\}|\$(\d+)|[^\\$]+)/.exec(rest);
     if (!token) throw new Error(`Illegal replacement sequence: ${rest}`);

@@ -109,7 +109,7 @@ function averageRanks(values: Float64Array): Float64Array {
   const order = new Int32Array(values.length).map((_, at) => at);
   order.sort((a, b) => values[a]! - values[b]!);
   const ranks = new Float64Array(values.length);
-  for (let from = 0; from < order.length; ) {
+  for (let from = 0; from < order.length;) {
     let until = from + 1;
     const value = values[order[from]!];
     while (until < order.length && values[order[until]!] === value) until++;

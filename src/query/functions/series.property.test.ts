@@ -3,7 +3,7 @@
  * through all points for every wanted time.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { scaled } from '../../../test/harness/scale.ts';
 import { lowered, openTestEngine, runLowered } from '../../../test/support/sql/test-run.ts';
@@ -109,7 +109,7 @@ describe('interpolation', () => {
     const fill = name === 'interpolate_fill' ? ['CAST(7 AS DOUBLE)'] : [];
     test(`${name} gives what its definition says, one point for each time, in order`, async () => {
       await fc.assert(
-        fc.asyncProperty(series, wanted, async (points, list) => {
+        fc.property(series, wanted, async (points, list) => {
           const got = await one(sqlOf(name, seriesText(points), timesText(list), ...fill));
           const sorted = ascending(list);
           const result = got as unknown as readonly Point[];
@@ -125,7 +125,7 @@ describe('interpolation', () => {
 
   test('the spline passes through the points, is NULL outside, and a line through two', async () => {
     await fc.assert(
-      fc.asyncProperty(series, async (points) => {
+      fc.property(series, async (points) => {
         const known = counted(points);
         const asked = [ORIGIN - 1n, ...known.map(({ time }) => time), ORIGIN + 13n * SCALE];
         const got = await one(
@@ -193,7 +193,7 @@ describe('create_time_series', () => {
   test('has the points that have a value, in order of time; two at one time are an error', async () => {
     const point = fc.record({ time: fc.option(times), value: values });
     await fc.assert(
-      fc.asyncProperty(fc.array(point, { maxLength: 8 }), async (points) => {
+      fc.property(fc.array(point, { maxLength: 8 }), async (points) => {
         const rows = points.map(({ time, value }) => {
           const at = time === null ? 'NULL' : `from_nanoseconds(${time})`;
           return `(${at}, CAST(${value ?? 'NULL'} AS double))`;
@@ -215,7 +215,7 @@ describe('create_time_series', () => {
 describe('calculus', () => {
   test('derivative and integral are the sums of their definitions', async () => {
     await fc.assert(
-      fc.asyncProperty(series, async (points) => {
+      fc.property(series, async (points) => {
         const known = counted(points);
         const steps = known.slice(1).map((point, index) => {
           const last = known[index] ?? point;
@@ -249,7 +249,7 @@ describe('calculus', () => {
       b: fc.integer({ max: 9, min: 0 }),
     });
     await fc.assert(
-      fc.asyncProperty(fc.array(pair, { minLength: 2, maxLength: 9 }), async (pairs) => {
+      fc.property(fc.array(pair, { minLength: 2, maxLength: 9 }), async (pairs) => {
         const [a, b] = [pairs.map((each) => each.a), pairs.map((each) => each.b)];
         const text = (list: readonly number[]) =>
           seriesText(list.map((value, at) => ({ time: ORIGIN + BigInt(at) * SCALE, value })));

@@ -2,7 +2,7 @@
  * Arrays as sets, weighted percentiles and combinations, against slow versions of the definitions.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { scaled } from '../../../test/harness/scale.ts';
 import { openTestEngine } from '../../../test/support/sql/test-run.ts';
@@ -37,7 +37,7 @@ const positionsWhere = (list: readonly string[], keeps: (item: string, at: numbe
 
 test('set functions keep first occurrences, in order, and NULL is a value', async () => {
   await fc.assert(
-    fc.asyncProperty(items, items, async (a, b) => {
+    fc.property(items, items, async (a, b) => {
       const first = (item: string, at: number) => a.indexOf(item) === at;
       const expected = {
         fn_distinct_positions: positionsWhere(a, first),
@@ -71,7 +71,7 @@ test('a weighted percentile equals that of the values repeated by their weights'
   );
   const percentile = fc.constantFrom(0, 0.1, 0.25, 0.5, 0.75, 1);
   await fc.assert(
-    fc.asyncProperty(weighted, percentile, async (points, p) => {
+    fc.property(weighted, percentile, async (points, p) => {
       const sorted = points.toSorted((a, b) => a.v - b.v);
       const written = sorted.flatMap(({ v, w }) => new Array<number>(w).fill(v));
       const rank = Math.min(Math.floor(p * written.length), written.length - 1);

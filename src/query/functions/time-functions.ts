@@ -136,7 +136,7 @@ function monthSequence<T extends number | bigint>(
     );
   }
   const entries: T[] = [];
-  for (let at = start; months > 0 ? at <= stop : at >= stop; ) {
+  for (let at = start; months > 0 ? at <= stop : at >= stop;) {
     if (entries.length === SEQUENCE_ENTRIES_MAX) {
       throw new Error(
         `result of sequence function must not have more than ${SEQUENCE_ENTRIES_MAX} entries`,

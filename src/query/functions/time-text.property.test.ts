@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   addMonthsToDays,
@@ -18,16 +18,16 @@ const anyNanos = fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n });
 const anyDay = fc.integer({ min: -106_751, max: 106_751 });
 
 describe('time texts', () => {
-  it('formatTimestamp reads back as the same instant', () => {
-    fc.assert(
+  it('formatTimestamp reads back as the same instant', async () => {
+    await fc.assert(
       fc.property(anyNanos, (nanos) => {
         expect(parseTimestamp(formatTimestamp(nanos))).toBe(nanos);
       }),
     );
   });
 
-  it('the results of splitNanos recombine to the original value', () => {
-    fc.assert(
+  it('the results of splitNanos recombine to the original value', async () => {
+    await fc.assert(
       fc.property(anyNanos, (value) => {
         const { seconds, nanos } = splitNanos(value);
         expect(BigInt(seconds) * 1_000_000_000n + BigInt(nanos)).toBe(value);
@@ -36,7 +36,7 @@ describe('time texts', () => {
     );
   });
 
-  it('date patterns parse their own output', () => {
+  it('date patterns parse their own output', async () => {
     const patterns = [
       mysqlPattern('%Y-%m-%d %H:%i:%s'),
       mysqlPattern('%W %M %e %Y %r'),
@@ -45,7 +45,7 @@ describe('time texts', () => {
       jodaPattern('EEEE, d MMMM yyyy h:mm:ss a'),
     ];
     const seconds = fc.integer({ min: 0, max: 9_000_000_000 });
-    fc.assert(
+    await fc.assert(
       fc.property(seconds, fc.constantFrom(...patterns), (second, pattern) => {
         const nanos = BigInt(second) * 1_000_000_000n;
         expect(readDate(pattern, printDate(pattern, nanos))).toBe(nanos);
@@ -55,8 +55,8 @@ describe('time texts', () => {
 });
 
 describe('calendar', () => {
-  it('civilFromDays agrees with Date and daysFromCivil turns it back', () => {
-    fc.assert(
+  it('civilFromDays agrees with Date and daysFromCivil turns it back', async () => {
+    await fc.assert(
       fc.property(anyDay, (days) => {
         const { year, month, day } = civilFromDays(days);
         const reference = new Date(days * 86_400_000);

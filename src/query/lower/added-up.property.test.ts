@@ -3,7 +3,7 @@
  * condition that always holds keeps the second from being recognised as a sum.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { scaled } from '../../../test/harness/scale.ts';
 import { lowered, openTestEngine, runLowered } from '../../../test/support/sql/test-run.ts';
@@ -47,7 +47,7 @@ test.each(Object.entries(VALUES))('sums of %s', async (type, values) => {
   const value = fc.constantFrom(...values).map((text) => `CAST(${text} AS ${type})`);
   const lists = fc.array(value, { maxLength: 5 });
   await fc.assert(
-    fc.asyncProperty(lists, value, fc.constantFrom(...ADDENDS), async (list, start, addend) => {
+    fc.property(lists, value, fc.constantFrom(...ADDENDS), async (list, start, addend) => {
       const array = `CAST(ARRAY[${list.join(', ')}] AS ARRAY(${type}))`;
       await expectSameAnswer(array, start, `s + CAST(${addend} AS ${type})`);
     }),

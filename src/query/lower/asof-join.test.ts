@@ -1,6 +1,6 @@
 /** Tests ASOF JOIN, with pruned scans, against a nested loop and hand-computed results. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { listsOf, runPruned } from '../../../test/support/sql/pruned-run.ts';
 import { lowered, openTestEngine } from '../../../test/support/sql/test-run.ts';
@@ -61,7 +61,7 @@ const statement = fc.record({
 
 test('each left row is joined with the nearest right row, whatever WHERE says', async () => {
   await fc.assert(
-    fc.asyncProperty(rows, rows, statement, async (left, right, options) => {
+    fc.property(rows, rows, statement, async (left, right, options) => {
       const { operator, isLeft, keys, isSwapped, isFiltered, shift, conditions, limit } = options;
       const time = shift === 0n ? 'l.time' : `l.time - ${shift}ns`;
       const inequality = isSwapped

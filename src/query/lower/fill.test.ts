@@ -1,5 +1,5 @@
 /** Tests GROUP BY with aliases and with FILL against a model and hand-computed results. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { runPruned } from '../../../test/support/sql/pruned-run.ts';
 import { openTestEngine } from '../../../test/support/sql/test-run.ts';
@@ -50,7 +50,7 @@ function filledSeries(values: readonly (number | null)[], method: string): (numb
 
 test('every series has every bin of the range, with the values of the method', async () => {
   await fc.assert(
-    fc.asyncProperty(rows, statement, async (all, { method, isKeyed, from, to, outer }) => {
+    fc.property(rows, statement, async (all, { method, isKeyed, from, to, outer }) => {
       const conditions = [
         from ? `time ${from.isStrict ? '>' : '>='} from_nanoseconds(${from.time})` : 'true',
         to ? `from_nanoseconds(${to.time}) ${to.isStrict ? '>' : '>='} time` : 'true',

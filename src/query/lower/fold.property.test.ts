@@ -4,7 +4,7 @@
  * the planner computes nothing.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { scaled } from '../../../test/harness/scale.ts';
 import { lowered, openTestEngine, runLowered } from '../../../test/support/sql/test-run.ts';
@@ -78,7 +78,7 @@ function expressionOf(relation: Relation): Expression {
 test('a folded value is the executed one', async () => {
   let folds = 0;
   await fc.assert(
-    fc.asyncProperty(fc.oneof(time, interval, count), async (text) => {
+    fc.property(fc.oneof(time, interval, count), async (text) => {
       const sql = `SELECT ${text}`;
       const analysed = analyse(parseStatement(sql), TEST_SCHEMA);
       assert(analysed.kind === 'query', 'a SELECT is a query');

@@ -1,5 +1,5 @@
 /** The fast path `native_strings` against the JavaScript functions, on random input. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { openTestEngine } from '../../../test/support/sql/test-run.ts';
 import { TEST_NOW, TEST_SCHEMA } from '../../../test/support/sql/test-schema.ts';
@@ -79,10 +79,10 @@ function patterns(depth: number): fc.Arbitrary<string> {
 }
 
 test('regular expressions give the same results as in JavaScript', async () => {
-  const subjects = sample(joined(CHARACTERS, 7), 150);
+  const subjects = await sample(joined(CHARACTERS, 7), 150);
   const replacements = oneOf(String.raw`x <$0> $1 $2$1 $10 \$ \\1 é' ${'$'}{n} $`);
   let compared = 0;
-  for (const [source, replacement] of sample(fc.tuple(patterns(2), replacements), 250)) {
+  for (const [source, replacement] of await sample(fc.tuple(patterns(2), replacements), 250)) {
     const args = `s, ${quotedText(source)}`;
     if (!isNative(`regexp_like(${args})`)) continue;
     const calls = [
@@ -146,7 +146,7 @@ test.each([
 test('components of URLs are the same as in JavaScript', async () => {
   const start = oneOf('http://h.io http://h.io:80 https://h_1 / / HTTP://h //h a:b http://u@h x');
   const piece = oneOf('/ / a q q q= =1 ?q= ?q ? & &q=2 # : @ + %41 %c3%a9 %4 // é [ | \n');
-  const subjects = sample(concatenated(start, joined(piece, 6)), 3000);
+  const subjects = await sample(concatenated(start, joined(piece, 6)), 3000);
   const calls = ['protocol', 'host', 'port', 'path', 'query', 'fragment']
     .map((component) => `url_extract_${component}(s)`)
     .concat(`url_extract_parameter(s, 'q')`, `url_extract_parameter(s, 'A')`);
@@ -172,7 +172,7 @@ test('scalars in JSON are the same as in JavaScript', async () => {
     return concatenated(fc.constant('{'), members, oneOf('} } } } } } } } ,} }x'));
   };
   const array = joined(scalar, 2, ', ').map((items) => `[${items}]`);
-  const subjects = sample(object(fc.oneof(scalar, scalar, object(scalar), array)), 3000);
+  const subjects = await sample(object(fc.oneof(scalar, scalar, object(scalar), array)), 3000);
   const calls = ['$.a', '$.b', '$.a.b', '$.a.a'].map((path) => `json_extract_scalar(s, '${path}')`);
   expect(calls.every(isNative)).toBe(true);
   await expectSameRows(calls, subjects);

@@ -3,7 +3,7 @@
  * result as over all rows. SQL may then leave out the conditions that the scans decide.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { scaled } from '../../../test/harness/scale.ts';
 import { isRequested } from '../../../test/support/sql/pruned-run.ts';
@@ -111,7 +111,7 @@ function bag(rows: readonly (readonly unknown[])[]): readonly string[] {
 
 test('pruning by the scan plans changes no answer', async () => {
   await fc.assert(
-    fc.asyncProperty(queries, fc.array(row, { maxLength: 8 }), async (sql, rows) => {
+    fc.property(queries, fc.array(row, { maxLength: 8 }), async (sql, rows) => {
       const query = lowered(sql);
       const whole = await runLowered(engine, query, () => rows);
       const wanted = (scan: ScanPlan) => rows.filter((each) => isRequested(each, scan));

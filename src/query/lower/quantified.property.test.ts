@@ -1,6 +1,6 @@
 /** ANY, ALL and IN give what the comparisons with each row give together, with NULL and NaN. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { scaled } from '../../../test/harness/scale.ts';
 import { lowered, openTestEngine, runLowered } from '../../../test/support/sql/test-run.ts';
@@ -28,7 +28,7 @@ test.each([
   ['arrays', array, ['=', '<>']],
 ] as const)('of %s', async (_, value, operators) => {
   const values = fc.array(value, { minLength: 1, maxLength: 4 });
-  const property = fc.asyncProperty(values, values, fc.boolean(), async (left, right, isEmpty) => {
+  const property = fc.property(values, values, fc.boolean(), async (left, right, isEmpty) => {
     const table = (all: readonly string[]) =>
       `(VALUES ${all.map((each, at) => `(${at}, ${each})`)})`;
     const query = `(SELECT y FROM ${table(right)} AS r (j, y) WHERE j >= ${Number(isEmpty)})`;

@@ -4,7 +4,7 @@
  * Sub-expressions occur twice in a query, and constants fail as well as columns do.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { scaled } from '../../../test/harness/scale.ts';
 import { lowered, openTestEngine, runLowered } from '../../../test/support/sql/test-run.ts';
@@ -150,7 +150,7 @@ function expected(cases: readonly Case[]): unknown {
 
 test('what is reached is evaluated, and nothing else', async () => {
   await fc.assert(
-    fc.asyncProperty(value, value, async (a, b) => {
+    fc.property(value, value, async (a, b) => {
       // The first expression occurs both in and outside of TRY and COALESCE.
       const cases = [tried(a), coalesced([tried(b), a]), tried(binary([a, '+', b])), tried(b)];
       const safe = [tried(a), tried(coalesced([b, a])), tried(binary([a, '+', b])), tried(b)];

@@ -16,21 +16,10 @@ import type {
 
 /** Everything that a client can send. */
 export type AnyStatement =
-  | Statement
-  | Definition
-  | Insert
-  | CreateView
-  | DropView
-  | SetDataType
-  | RuleStatement;
+  Statement | Definition | Insert | CreateView | DropView | SetDataType | RuleStatement;
 
 export type Definition =
-  | DatabaseStatement
-  | CreateTable
-  | CreateTableAs
-  | DropTable
-  | SetProperties
-  | AddColumn;
+  DatabaseStatement | CreateTable | CreateTableAs | DropTable | SetProperties | AddColumn;
 
 /** SCHEMA and DATABASE are synonyms. */
 export interface DatabaseStatement

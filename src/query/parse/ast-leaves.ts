@@ -135,12 +135,7 @@ export interface Offset extends Node<'offset'> {
 // --- statements about the catalog ---
 
 export type CatalogStatement =
-  | ShowNames
-  | ShowColumns
-  | ShowTable
-  | ShowObjects
-  | ShowServerState
-  | TableStatement;
+  ShowNames | ShowColumns | ShowTable | ShowObjects | ShowServerState | TableStatement;
 
 export interface LikePattern extends Node<'like-pattern'> {
   readonly pattern: StringLiteral;
@@ -192,12 +187,7 @@ type ShowServerState = Node<'show-queries' | 'show-members' | 'show-backups'>;
 
 /** Statements that change a table's catalog entry. Timestream has none of them. */
 export type TableStatement =
-  | CommentOn
-  | RenameTable
-  | RenameColumn
-  | DropColumn
-  | DropMeasure
-  | UndeleteTable;
+  CommentOn | RenameTable | RenameColumn | DropColumn | DropMeasure | UndeleteTable;
 
 interface UndeleteTable extends Node<'undelete-table'> {
   readonly table: QualifiedName;

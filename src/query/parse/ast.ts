@@ -40,13 +40,7 @@ export type * from './ast-leaves.ts';
 // --- statements ---
 
 export type Statement =
-  | QueryStatement
-  | CatalogStatement
-  | Unload
-  | Change
-  | Merge
-  | Undo
-  | Explain;
+  QueryStatement | CatalogStatement | Unload | Change | Merge | Undo | Explain;
 
 export interface QueryStatement extends Node<'query-statement'> {
   readonly query: Query;
@@ -235,13 +229,7 @@ export interface GroupingSets extends Node<'grouping-sets'> {
 // --- relations ---
 
 export type Relation =
-  | TableReference
-  | Aliased
-  | DerivedTable
-  | Unnest
-  | PromqlCall
-  | Sample
-  | Join;
+  TableReference | Aliased | DerivedTable | Unnest | PromqlCall | Sample | Join;
 
 export interface TableReference extends Node<'table'> {
   readonly name: QualifiedName;
@@ -482,10 +470,7 @@ export interface WindowFrame extends Node<'window-frame'> {
 }
 
 export type FrameBound =
-  | Node<'unbounded-preceding'>
-  | Node<'current-row'>
-  | Node<'unbounded-following'>
-  | FrameOffset;
+  Node<'unbounded-preceding'> | Node<'current-row'> | Node<'unbounded-following'> | FrameOffset;
 
 export interface FrameOffset extends Node<'preceding' | 'following'> {
   readonly offset: Expression;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { scaled } from '../../../test/harness/scale.ts';
 import { printExpression } from '../../../test/support/print/queries.ts';
@@ -372,8 +372,8 @@ function text(tree: unknown): string {
 }
 
 describe('printStatement()', () => {
-  test('prints text that parses to the same tree', () => {
-    fc.assert(
+  test('prints text that parses to the same tree', async () => {
+    await fc.assert(
       fc.property(statementTree, (tree) => {
         const again = parseStatement(printStatement(tree));
         expect(text(again)).toBe(text(tree));
@@ -384,8 +384,8 @@ describe('printStatement()', () => {
 });
 
 describe('printExpression()', () => {
-  test('prints text that parses to the same tree', () => {
-    fc.assert(
+  test('prints text that parses to the same tree', async () => {
+    await fc.assert(
       fc.property(expressionTree, (tree) => {
         const again = parseExpression(printExpression(tree));
         expect(text(again)).toBe(text(tree));
@@ -396,7 +396,7 @@ describe('printExpression()', () => {
 });
 
 describe('parseStatement()', () => {
-  test('throws nothing but ParseError, whatever the text', () => {
+  test('throws nothing but ParseError, whatever the text', async () => {
     const words = fc.constantFrom(
       ...'SELECT FROM ( ) , . * a "b" \'c\' 1 1.5 15m @p = AND NOT IN BETWEEN LIKE JOIN ON'.split(
         ' ',
@@ -410,7 +410,7 @@ describe('parseStatement()', () => {
       fc.string({ unit: 'binary' }),
       fc.array(words).map((w) => w.join(' ')),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(texts, (sql) => {
         try {
           parseStatement(sql);

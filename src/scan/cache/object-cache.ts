@@ -286,7 +286,7 @@ export class ObjectCache {
     claim: ReadClaim = { requester: this.#background },
   ): Promise<void> {
     const { path } = object.resident;
-    for (let other = this.#decoding.get(path); other !== undefined; ) {
+    for (let other = this.#decoding.get(path); other !== undefined;) {
       await other.catch(() => {});
       other = this.#decoding.get(path);
     }

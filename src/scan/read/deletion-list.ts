@@ -67,7 +67,7 @@ function without<Series extends Pick<SealedSeries, 'rows'>>(
   const counts = series.map(() => 0);
   let [gap, current, left] = [0, -1, 0];
   for (const stretch of stretches) {
-    for (let from = stretch.from; from < stretch.until; ) {
+    for (let from = stretch.from; from < stretch.until;) {
       while (left === 0) left = assertDefined(series[++current], 'a series').rows;
       while ((gaps[gap]?.until ?? Infinity) <= from) gap++;
       const next = gaps[gap] ?? { from: Infinity, until: Infinity };

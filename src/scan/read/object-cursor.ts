@@ -25,7 +25,7 @@ export function* placedSeries({ series, stretches: all }: SeriesRanges): Iterabl
   let [next, from] = [0, 0];
   for (const { definition, rows } of series) {
     const stretches: RowPositionRange[] = [];
-    for (let left = rows; left > 0; ) {
+    for (let left = rows; left > 0;) {
       from = Math.max(from, all[next]!.from);
       const until = Math.min(all[next]!.until, from + left);
       stretches.push({ from, until });
@@ -93,7 +93,7 @@ export class ObjectCursor {
 
   /** Calls `visit` for each row group of a stretch, which must follow those read before. */
   read({ from, until }: RowPositionRange, visit: RowsVisitor): void {
-    for (let row = from; row < until; ) {
+    for (let row = from; row < until;) {
       for (; this.#groups[this.#at]!.group.until <= row; this.#at++) this.#vectors = undefined;
       const { group, needed } = this.#groups[this.#at]!;
       this.#vectors ??= this.#fields.map((field, at) =>

@@ -57,7 +57,7 @@ export class RewrittenRows {
   /** Returns the rewritten rows within these ranges. The reader must be at their row group. */
   among({ group, ranges }: GroupRows, reader: RowGroupReader): readonly RewrittenRow[] {
     const found: RewrittenRow[] = [];
-    for (let [at, next] = [0, 0]; at < ranges.length && next < this.#series.length; ) {
+    for (let [at, next] = [0, 0]; at < ranges.length && next < this.#series.length;) {
       const [range, series] = [ranges[at]!, this.#series[next]!];
       const from = Math.max(range.from, series.from - group.from);
       const until = Math.min(range.until, series.until - group.from);
@@ -127,7 +127,7 @@ function lateTimes({ late = [], resident }: ObjectSplit, slabs: Slabs) {
 
 function lowerBound(times: BigInt64Array, time: bigint, from: number): number {
   let low = from;
-  for (let high = times.length; low < high; ) {
+  for (let high = times.length; low < high;) {
     const middle = (low + high) >>> 1;
     if (times[middle]! < time) low = middle + 1;
     else high = middle;

@@ -82,8 +82,7 @@ export interface ReadPoint extends PassedBarrier {
  * aggregated groups which cannot be used, so that their raw rows have to be fetched.
  */
 type Attempt<T> =
-  | { readonly kind: 'opened'; readonly result: T }
-  | { readonly kind: 'outdated' | 'needs-rows' };
+  { readonly kind: 'opened'; readonly result: T } | { readonly kind: 'outdated' | 'needs-rows' };
 
 const OUTDATED = { kind: 'outdated' } as const;
 const NEEDS_ROWS = { kind: 'needs-rows' } as const;

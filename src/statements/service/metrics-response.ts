@@ -30,7 +30,7 @@ export async function metricsResponse(
   // SHOW QUERIES lists this text.
   const sql = `PromQL on ${table.database}.${table.table}: ${'text' in output ? output.text : output.kind}`;
   const request = { sql, promql, caller, signal, queueMsMax, insights: false, maxRows: undefined };
-  for (let nextToken: string | undefined; ; ) {
+  for (let nextToken: string | undefined; ;) {
     const page = await queries.query({ ...request, nextToken, clientToken: undefined });
     // Pages are empty until the whole result is ready.
     if (page.nextToken === undefined) return page.rows;

@@ -77,7 +77,7 @@ export class UnloadPages implements PageSource {
     // Listing fails if the bucket does not exist, before any time is spent on the query.
     for await (const _ of buckets.list(unload.bucket, metadata)) break;
     let uploads = Promise.resolve();
-    for (let isComplete = false; !isComplete; ) {
+    for (let isComplete = false; !isComplete;) {
       const page = await this.#source.page(request);
       // The thread removes the files of a page when the next page but one is requested.
       await uploads;

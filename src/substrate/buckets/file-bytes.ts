@@ -9,7 +9,7 @@ export async function* bytesOf(
   file: DiskFile,
   { from, until }: ByteRange,
 ): AsyncGenerator<Uint8Array> {
-  for (let at = from; at < until; ) {
+  for (let at = from; at < until;) {
     const chunk = new Uint8Array(Math.min(CHUNK_BYTES, until - at));
     const read = await file.read(chunk, at);
     if (read === 0) return;

@@ -136,7 +136,7 @@ class SecureTransport extends NodeTransport {
     this.#step = 'certificate';
     const accepted = new Promise<void>((resolve) => {
       socket.once('session', resolve);
-      socket.on('data', (bytes) => {
+      socket.on('data', (bytes: Buffer) => {
         this.yields.push(bytes);
         resolve();
       });

@@ -14,11 +14,7 @@ import { UnusableDependency } from '../../base/unusable-dependency.ts';
 import { errorStatusOf, type S3Requests } from './s3-requests.ts';
 
 type Action =
-  | 's3:PutObject'
-  | 's3:GetObject'
-  | 's3:DeleteObject'
-  | 's3:ListBucket'
-  | 's3:AbortMultipartUpload';
+  's3:PutObject' | 's3:GetObject' | 's3:DeleteObject' | 's3:ListBucket' | 's3:AbortMultipartUpload';
 
 const FORBIDDEN = 403;
 /** These errors have the same status, but their cause is not a missing permission. */

@@ -141,7 +141,7 @@ class InMemoryFollower implements LogFollower {
   }
 
   async *entries(from: LogIndex): AsyncGenerator<LogEntry> {
-    for (let index: number = from; !this.#closed; ) {
+    for (let index: number = from; !this.#closed;) {
       if (index < this.#store.first + this.#store.entries.length) {
         yield entryAt(this.#store, index);
         index += 1;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { FaultyDisk } from '../../../test/support/faults/faulty-disk.ts';
 import {
@@ -34,16 +34,16 @@ describe('log format', () => {
     );
   });
 
-  it('segment headers come back as they were written', () => {
-    fc.assert(
+  it('segment headers come back as they were written', async () => {
+    await fc.assert(
       fc.property(header, (written) => {
         expect(decodeSegmentHeader(encodeSegmentHeader(written))).toEqual(written);
       }),
     );
   });
 
-  it('segment headers with a flipped bit are refused', () => {
-    fc.assert(
+  it('segment headers with a flipped bit are refused', async () => {
+    await fc.assert(
       fc.property(header, flip, (written, { at, bit }) => {
         const bytes = encodeSegmentHeader(written);
         bytes[at % bytes.length]! ^= 1 << bit;
@@ -52,8 +52,8 @@ describe('log format', () => {
     );
   });
 
-  it('segment names sort by number and come back', () => {
-    fc.assert(
+  it('segment names sort by number and come back', async () => {
+    await fc.assert(
       fc.property(index, index, (a, b) => {
         expect(parseSegmentName(segmentName(a))).toBe(a);
         expect(segmentName(a) < segmentName(b)).toBe(a < b);
@@ -61,8 +61,8 @@ describe('log format', () => {
     );
   });
 
-  it('entries come back as they were written', () => {
-    fc.assert(
+  it('entries come back as they were written', async () => {
+    await fc.assert(
       fc.property(
         index,
         uint32,
@@ -81,8 +81,8 @@ describe('log format', () => {
     );
   });
 
-  it('entries with any bit flipped are found out, padding included', () => {
-    fc.assert(
+  it('entries with any bit flipped are found out, padding included', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), uint32, flip, (payload, salt, { at, bit }) => {
         const { bytes, view } = encoded({ index: 5, groupFirst: 3, epoch: 1, salt }, payload);
         bytes[at % bytes.length]! ^= 1 << bit;
@@ -96,29 +96,20 @@ describe('log format', () => {
   it('segments with any byte changed never give a different entry, only fewer', async () => {
     const payloads = fc.array(fc.uint8Array({ maxLength: 40 }), { minLength: 1, maxLength: 8 });
     await fc.assert(
-      fc.asyncProperty(
-        payloads,
-        fc.nat(),
-        fc.integer({ min: 1, max: 255 }),
-        async (list, at, mask) => {
-          const { disk, size, segment } = await storedSegment(list);
-          const start = 64;
-          disk.flipBits('/s', start + (at % (size - start)), mask);
-          const found: Uint8Array[] = [];
-          const scan = scanSegment(
-            await disk.open('/s', 'read'),
-            segment,
-            Number.POSITIVE_INFINITY,
-          );
-          let step = await scan.next();
-          for (; step.done !== true; step = await scan.next()) {
-            found.push(...step.value.map((entry) => entry.payload));
-          }
-          expect(step.value.kind).toBe('bad');
-          expect(found.length).toBeLessThan(list.length);
-          expect(found).toEqual(list.slice(0, found.length));
-        },
-      ),
+      fc.property(payloads, fc.nat(), fc.integer({ min: 1, max: 255 }), async (list, at, mask) => {
+        const { disk, size, segment } = await storedSegment(list);
+        const start = 64;
+        disk.flipBits('/s', start + (at % (size - start)), mask);
+        const found: Uint8Array[] = [];
+        const scan = scanSegment(await disk.open('/s', 'read'), segment, Number.POSITIVE_INFINITY);
+        let step = await scan.next();
+        for (; step.done !== true; step = await scan.next()) {
+          found.push(...step.value.map((entry) => entry.payload));
+        }
+        expect(step.value.kind).toBe('bad');
+        expect(found.length).toBeLessThan(list.length);
+        expect(found).toEqual(list.slice(0, found.length));
+      }),
     );
   });
 });

@@ -175,7 +175,7 @@ export function intactEntries(
   const view = new DataView(segment.buffer, segment.byteOffset, segment.length);
   const found: IntactEntry[] = [];
   let next = first;
-  for (let at = SEGMENT_HEADER_BYTES; at + ENTRY_HEADER_BYTES <= segment.length; ) {
+  for (let at = SEGMENT_HEADER_BYTES; at + ENTRY_HEADER_BYTES <= segment.length;) {
     const header = mayBeEntry(view, at) ? decodeEntryHeader(view, at, salt) : undefined;
     const body = at + ENTRY_HEADER_BYTES;
     const end = header === undefined ? at : at + entryBytes(header.length);

@@ -129,7 +129,7 @@ function recoverLast(disk: Disk, segment: Segment, durable: number) {
 }
 
 async function rewriteAndSync(file: DiskFile, from: number, until: number): Promise<void> {
-  for (let at = from; at < until; ) {
+  for (let at = from; at < until;) {
     const bytes = new Uint8Array(Math.min(REWRITE_BYTES, until - at));
     await file.read(bytes, at);
     await file.write([bytes], at);

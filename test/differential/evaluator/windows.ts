@@ -40,7 +40,7 @@ export function windowValues(call: WindowCall, rows: readonly WindowRow[]): Valu
   if (name === 'lag' || name === 'lead') {
     return all.map(([own, offset = 1n, fallback = null], at) => {
       let left = Number(offset);
-      for (let other = at; left > 0; ) {
+      for (let other = at; left > 0;) {
         other += name === 'lag' ? -1 : 1;
         const value = all[other]?.[0];
         if (value === undefined) return fallback;

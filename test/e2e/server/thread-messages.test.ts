@@ -173,7 +173,7 @@ test('a query worker exchanges every kind of message', async () => {
   const pagesOf = async (work: Work) => {
     const pages = [];
     const run = worker.start(work, () => {});
-    for (let isLast = false; !isLast; ) {
+    for (let isLast = false; !isLast;) {
       const page = await worker.page(run, PAGE);
       if (page === undefined) break;
       pages.push({ ...page, bytes: page.rows.length });

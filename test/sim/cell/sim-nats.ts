@@ -453,7 +453,7 @@ class Follower implements LogFollower {
   }
 
   async *entries(from: LogIndex): AsyncGenerator<LogEntry> {
-    for (let next: number = from; this.#isOpen; ) {
+    for (let next: number = from; this.#isOpen;) {
       await Promise.race([this.#stream.grown(next), this.#closed]);
       if (!this.#isOpen) return;
       // Metadata followers check whether their stream exists.

@@ -129,7 +129,7 @@ export class SimSdk {
     const { leaptMs } = this;
     const request = { QueryString: sql, ClientToken: token };
     let isClean = true;
-    for (let next = {}; ; ) {
+    for (let next = {}; ;) {
       const called = await this.call(
         'Query',
         { ...request, ...next },
@@ -172,7 +172,7 @@ export class SimSdk {
   async #pages(request: object, restMs: number): Promise<readonly Page[]> {
     const pages: Page[] = [];
     const call = { ...request, ClientToken: this.newToken() };
-    for (let next = {}; ; ) {
+    for (let next = {}; ;) {
       const page = (await this.call('Query', { ...call, ...next })).answer as unknown as Page;
       pages.push(page);
       if (page.NextToken === undefined) return pages;

@@ -70,7 +70,7 @@ export async function execute(site: Site, QueryString: string): Promise<Outcome>
   const era = site.era();
   const rows: string[][] = [];
   let NextToken: string | undefined;
-  for (let failures = 0; ; ) {
+  for (let failures = 0; ;) {
     const call = apiCall('Query', { QueryString, ClientToken, NextToken });
     const response = await site.endpoint().post(call);
     if (response.status === 200) {

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { NPM_ONLINE, TOOLS } from '../../harness/environment.ts';
 
 /** It installs Python packages with a fraction of the CPU time that pip takes. */
-const UV = 'uv==0.14.0';
+const UV = 'uv==0.14.1';
 
 /**
  * Arguments of `go run` and `go install` for programs that take longer to compile than to run. The
@@ -47,7 +47,8 @@ export function runInstaller(program: string, ...args: readonly string[]): void 
 
 /** Returns the variables that let Python see the packages. */
 export function pythonPackages(packages: readonly string[]): NodeJS.ProcessEnv {
-  const directory = installed(['pip', ...packages], (target) => {
+  const python = execFileSync('python3', ['--version'], { encoding: 'utf8' });
+  const directory = installed([python, ...packages], (target) => {
     const installer = installed([UV], (into) =>
       runInstaller('python3', '-m', 'pip', 'install', '--quiet', '--target', into, UV),
     );
@@ -66,5 +67,5 @@ export function npmPackages(packages: readonly string[]): string {
 
 /** Returns the variables for the examples in Python that the docs have. */
 export function pythonSdk(): NodeJS.ProcessEnv {
-  return pythonPackages(['boto3==1.43.117', 'pytest==8.4.2']);
+  return pythonPackages(['boto3==1.45.15', 'pytest==9.2.0']);
 }

@@ -103,7 +103,7 @@ export class DistantStore {
   }
 
   async #untilQuiet(): Promise<void> {
-    for (let seen = -1; this.reads.length !== seen || this.#forwarded > 0; ) {
+    for (let seen = -1; this.reads.length !== seen || this.#forwarded > 0;) {
       seen = this.reads.length;
       await setTimeout(this.latencyMs);
     }

@@ -388,7 +388,7 @@ function survivors(pending: readonly Change[], loss: Loss, random: Random): read
 
 function inSectors(change: Extract<Change, { kind: 'write' }>): Change[] {
   const parts: Change[] = [];
-  for (let at = 0; at < change.bytes.length; ) {
+  for (let at = 0; at < change.bytes.length;) {
     const position = change.position + at;
     const length = SECTOR_BYTES - (position % SECTOR_BYTES);
     parts.push({ kind: 'write', position, bytes: change.bytes.subarray(at, at + length) });

@@ -1,6 +1,6 @@
 /** Generators for the fuzz tests of parsers. TESSERA_FUZZ_RUNS sets the number of inputs. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ServiceError } from '../../../src/base/errors.ts';
 import { testSetting } from '../../harness/environment.ts';
 import { scaled } from '../../harness/scale.ts';

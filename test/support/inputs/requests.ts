@@ -1,7 +1,7 @@
 /**
  * Random WriteRecords requests in varied JSON formatting, and a decoder's output for comparison.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   COMMON_ROW,
   type DecodedWrite,
@@ -51,10 +51,7 @@ function toldRow(decoded: DecodedWrite, row: number): unknown {
 type Member = readonly [name: string, value: Json];
 /** JSON as members in order, so that names can repeat; a `raw` is written as it is. */
 export type Json =
-  | string
-  | { readonly raw: string }
-  | { readonly members: readonly Member[] }
-  | Json[];
+  string | { readonly raw: string } | { readonly members: readonly Member[] } | Json[];
 
 interface Style {
   /** Draws from 0 … n-1. */

@@ -2,7 +2,7 @@
  * Random histories of a table's tiles, applied both to the tile index and to a model that is a
  * plain list of tiles.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect } from 'vitest';
 import type { GenerationId, Nanos, TableId, TileId } from '../../../src/base/brand.ts';
 import {

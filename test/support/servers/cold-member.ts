@@ -128,7 +128,7 @@ export class ColdMember {
 
   async sql(QueryString: string): Promise<Rows> {
     const rows: Rows[number][] = [];
-    for (let NextToken: string | undefined; ; ) {
+    for (let NextToken: string | undefined; ;) {
       const page = (await this.call('Query', { QueryString, NextToken })) as Page;
       for (const { Data } of page.Rows) rows.push(Data.map((cell) => cell.ScalarValue));
       NextToken = page.NextToken;

@@ -11,10 +11,12 @@ import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { TimestreamQueryClient } from '@aws-sdk/client-timestream-query';
 import { TimestreamWriteClient } from '@aws-sdk/client-timestream-write';
-import { scrub } from '../../harness/environment.ts';
+import { scrub, testSetting } from '../../harness/environment.ts';
 import { bannerKey } from './banner-key.ts';
 
 export const PROGRAM = join(process.cwd(), 'bin', 'tessera.cjs');
+/** The test runner needs a recent Node, but the program may be given another one. */
+const NODE = testSetting('TESSERA_TEST_NODE') ?? process.execPath;
 const START_MS_MAX = 100_000;
 const END_MS_MAX = 60_000;
 const CRASH_SIGNALS = ['SIGABRT', 'SIGBUS', 'SIGFPE', 'SIGILL', 'SIGSEGV', 'SIGTRAP'];
@@ -45,6 +47,8 @@ export interface Tessera {
 }
 
 export interface StartOptions {
+  /** The path of the Node that runs it. */
+  readonly node?: string;
   /** An installed program; that of this checkout when absent. */
   readonly program?: string;
   /** A command that runs its arguments in its own process, such as `nsenter …`. */
@@ -77,7 +81,7 @@ export async function runCommand(
   args: readonly string[],
   environment: NodeJS.ProcessEnv = {},
 ): Promise<{ readonly code: number | null; readonly stdout: string; readonly stderr: string }> {
-  const child = spawn(process.execPath, [PROGRAM, ...args], {
+  const child = spawn(NODE, [PROGRAM, ...args], {
     env: { ...process.env, ...environment },
     stdio: ['ignore', 'pipe', 'pipe'],
   });
@@ -94,7 +98,7 @@ export async function startTessera(options: StartOptions = {}): Promise<Tessera>
   // Global setups and benchmarks call this too, and their own environment is not scrubbed.
   const inherited = { ...process.env };
   scrub(inherited);
-  const [executable, ...before] = [...(options.launcher ?? []), process.execPath];
+  const [executable, ...before] = [...(options.launcher ?? []), options.node ?? NODE];
   const child = spawn(executable!, [...before, program, ...args], {
     cwd: options.cwd,
     // The default number of request threads depends on the machine.

@@ -2,7 +2,7 @@
  * Small random tables, and statements that a kernel has to compute. Unlike the grammar of the
  * differential test, they have late rows, several layouts and extreme values in few rows.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { assertDefined } from '../../../src/base/assert.ts';
 import { type Expectation, expectReferenceResult, KERNEL } from '../../differential/compare.ts';
 import type { Database, Executor } from '../../differential/database.ts';

@@ -156,7 +156,7 @@ async function totalsOf(server: Tessera): Promise<readonly number[]> {
 
 /** Waits for the end of the rollback that a server does after its start. */
 export async function untilRolledBack(server: Tessera): Promise<void> {
-  for (const untilMs = Date.now() + ROLLBACK_MS_MAX; !ROLLED_BACK.test(server.log()); ) {
+  for (const untilMs = Date.now() + ROLLBACK_MS_MAX; !ROLLED_BACK.test(server.log());) {
     assert.ok(Date.now() < untilMs, 'the rollback has not ended');
     await setTimeout(200);
   }

@@ -92,7 +92,7 @@ export function loadBatches<Header extends BatchHeader>(
     const isKnownOrigin = identity.isKnownOrigin ?? isSentAgain;
     const outcomes: string[] = [];
     let rejectedMax = LOAD_ROWS_REJECTED_MAX;
-    for (let at = 0; at < body.length; ) {
+    for (let at = 0; at < body.length;) {
       if (at > 0) await nextTurn();
       const end = endOfHeader(body, at);
       const header = encoding.readHeader(body.subarray(at, end));

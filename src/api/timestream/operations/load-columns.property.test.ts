@@ -1,6 +1,6 @@
 /** Records that are sent as columns become the same rows as by WriteRecords. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { scaled } from '../../../../test/harness/scale.ts';
 import { CONTEXT, newIngest } from '../../../../test/support/components/new-ingest.ts';
@@ -61,7 +61,7 @@ function rowTexts(rows: readonly object[]): readonly string[] {
 test('whatever columns they have, and however their texts look', async () => {
   const all = fc.array(record, { minLength: 1, maxLength: 12 });
   await fc.assert(
-    fc.asyncProperty(all, async (some) => {
+    fc.property(all, async (some) => {
       const [one, other] = [await newIngest(), await newIngest()];
       const nowMs = Math.floor(one.clock.nowMs());
       const records: readonly BuiltRecord[] = some.map((each, at) => ({

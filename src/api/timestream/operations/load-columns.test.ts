@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
 import { CONTEXT, newIngest } from '../../../../test/support/components/new-ingest.ts';
 import { columnBatches } from '../../../../test/support/inputs/column-batches.ts';
@@ -119,7 +119,7 @@ test('a damaged batch is either loaded or rejected as a whole, with a reason', a
   const edit = fc.tuple(fc.nat(valid.length - 1), fc.oneof(fc.nat(6), fc.nat(255)));
   const length = fc.option(fc.nat(valid.length), { nil: undefined, freq: 2 });
   await fc.assert(
-    fc.asyncProperty(fc.array(edit, { maxLength: 3 }), length, async (edits, end) => {
+    fc.property(fc.array(edit, { maxLength: 3 }), length, async (edits, end) => {
       const bytes = valid.slice(0, end);
       for (const [at, byte] of edits) bytes[at] = byte;
       write.mockClear();

@@ -1,5 +1,5 @@
 /** Runs both ends of the slots in one thread, with messages cloned as between two. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { plainRequest, print, told } from '../../../../test/support/inputs/requests.ts';
 import { THREAD_WRITE_BODIES_BYTES_MAX } from '../../../base/limits/requests.ts';
@@ -55,10 +55,10 @@ function requestOf(records: number, measures: number, host = 'a'): string {
 }
 
 describe('the slots of a request thread', () => {
-  test('pass on what the general reader reads', () => {
+  test('pass on what the general reader reads', async () => {
     const ends = new BothEnds();
     let decoded = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(plainRequest, (json) => {
         const text = print(json, { draw: () => 0, odd: false });
         const result = ends.read(text);

@@ -4,7 +4,7 @@
  *
  * One operation is one body, so a second has 100 times as many records as operations.
  */
-import { bench, describe } from 'vitest';
+import { test } from 'vitest';
 import { WriteRecordsDecoder } from './decoder.ts';
 
 const HOSTS = 1000;
@@ -70,7 +70,7 @@ function bodies(stride: number, spelling: Spelling): Buffer[] {
   });
 }
 
-describe('WriteRecordsDecoder, bodies of 100 records', () => {
+test('WriteRecordsDecoder, bodies of 100 records', async ({ bench }) => {
   for (const [order, stride] of [
     ['in order', 1],
     ['shuffled', 617],
@@ -79,9 +79,9 @@ describe('WriteRecordsDecoder, bodies of 100 records', () => {
       const requests = bodies(stride, spelling);
       const decoder = new WriteRecordsDecoder();
       let next = 0;
-      bench(`${order}, ${spelling.name}`, () => {
+      await bench(`${order}, ${spelling.name}`, () => {
         decoder.decode(requests[next++ % BODIES]!);
-      });
+      }).run();
     }
   }
 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { scaled } from '../../../../test/harness/scale.ts';
 import { plainRequest, print, request, told } from '../../../../test/support/inputs/requests.ts';
@@ -18,9 +18,9 @@ describe('WriteRecordsDecoder', () => {
   const decoder = new WriteRecordsDecoder();
   const fast = new FastReader();
 
-  test('reads a request the same however it is spelled', () => {
-    fc.assert(
-      fc.property(request, fc.infiniteStream(fc.nat()), (json, stream) => {
+  test('reads a request the same however it is spelled', async () => {
+    await fc.assert(
+      fc.property(request, fc.iterator(fc.nat(), { minLength: Infinity }), (json, stream) => {
         const draw = (n: number) => (stream.next().value as number) % n;
         const plain = print(json, { draw, odd: false });
         const expected = told(general(plain));
@@ -34,10 +34,10 @@ describe('WriteRecordsDecoder', () => {
     );
   });
 
-  test('never takes fast what the general reader would not take, or otherwise', () => {
+  test('never takes fast what the general reader would not take, or otherwise', async () => {
     let taken = 0;
     const damage = fc.tuple(fc.nat(), fc.constantFrom(...'"\\{}[]:,10 eE-.nxé\n\u0000'));
-    fc.assert(
+    await fc.assert(
       fc.property(plainRequest, fc.array(damage, { maxLength: 2 }), (json, damages) => {
         let text = print(json, { draw: () => 0, odd: false });
         // A spelling is remembered the second time, and compared with the third time.

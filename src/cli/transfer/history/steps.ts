@@ -50,7 +50,7 @@ export async function* slicesOf(
     return parts;
   };
   if (untilMs - resumed > SLICE_MS.unknownMax) await readSlice([untilMs - lengthMs, untilMs]);
-  for (let position = resumed; position < untilMs; ) {
+  for (let position = resumed; position < untilMs;) {
     const endMs = Math.min(untilMs, position + Math.ceil(lengthMs));
     const parts = await readSlice([position, endMs]);
     if (parts === undefined) continue;

@@ -59,7 +59,7 @@ export class ParquetColumn {
       this.#values.add(view, from, until);
       return;
     }
-    for (let row = from; row < until; ) {
+    for (let row = from; row < until;) {
       const isNull = view.isNull(row);
       const first = row;
       do row += 1;

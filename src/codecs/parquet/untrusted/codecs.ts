@@ -64,7 +64,7 @@ function zstandard(input: Uint8Array, length: number): Uint8Array | undefined {
  */
 function lz4(input: Uint8Array, length: number): Uint8Array {
   const view = new DataView(input.buffer, input.byteOffset, input.length);
-  for (let at = 0; at + 8 < input.length; ) {
+  for (let at = 0; at + 8 < input.length;) {
     const frameBytes = view.getInt32(at + 4);
     if (frameBytes < 0) return decompressLz4Raw(input, length);
     at += 8 + frameBytes;

@@ -2,23 +2,18 @@
  * Decodes a column chunk of a user's Parquet file. hyparquet trusts the sizes and counts in a file,
  * so all pages are checked and decompressed here before it decodes their values.
  */
-import type {
-  ColumnMetaData,
-  DecodedArray,
-  PageHeader,
-  ParquetParsers,
-  SchemaTree,
-} from 'hyparquet';
+import type { ColumnMetaData, PageHeader, ParquetParsers, SchemaTree } from 'hyparquet';
 import { parquetHeader, readColumn } from 'hyparquet/src/column.js';
 import {
   getMaxDefinitionLevel,
   getMaxRepetitionLevel,
   isFlatColumn,
 } from 'hyparquet/src/schema.js';
-import { flatten } from 'hyparquet/src/utils.js';
+import type { AsyncPages } from 'hyparquet/src/types.js';
 import type { StoredFile } from '../../../base/bytes/bytes.ts';
 import { readRange } from '../../../base/bytes/bytes.ts';
 import { PARQUET_PAGE_BYTES_MAX } from '../../../base/limits/formats.ts';
+import { sumOf } from '../../../base/numbers/arithmetic.ts';
 import { STRUCTURE, ThriftReader } from '../thrift-reader.ts';
 import { decompressPage } from './codecs.ts';
 import { crc32 } from './crc32.ts';
@@ -48,12 +43,12 @@ export interface ColumnChunk {
   readonly rows: number;
 }
 
-/** Returns one value for each row. */
+/** Returns the values of a flat column, or the values and levels of a leaf of a nested one. */
 export async function readChunk(
   file: StoredFile,
   chunk: ColumnChunk,
   parsers: ParquetParsers,
-): Promise<DecodedArray | FlatVector> {
+): Promise<AsyncPages | FlatVector> {
   const { metadata, schemaPath, rows } = chunk;
   const from = Number(metadata.dictionary_page_offset || metadata.data_page_offset);
   const length = Number(metadata.total_compressed_size);
@@ -67,8 +62,8 @@ export async function readChunk(
   if (vector && vector.cells.length >= 2 * rows) return vector;
   // Top-level decimals are read unscaled, and formatted by decimals.ts.
   const isDecimal = isTopLevel && decimalScale(element) !== undefined;
-  const { converted_type: _, ...unscaled } = element;
-  const { data } = readColumn(
+  const { converted_type: _, logical_type: __, ...unscaled } = element;
+  const decoded = readColumn(
     readerOf(bytes.subarray(0, end)),
     { groupStart: 0, groupRows: rows, selectStart: 0, selectEnd: rows },
     {
@@ -82,9 +77,9 @@ export async function readChunk(
       compressors: { [metadata.codec]: (page: Uint8Array) => decompressed.get(page.byteOffset) },
     },
   );
-  const values = flatten(data);
-  if (values.length < rows) throw new Error('it has fewer values than rows');
-  return values;
+  const decodedRows = decoded.numRows ?? sumOf(decoded.data, (page) => page.length);
+  if (decodedRows < rows) throw new Error('it has fewer values than rows');
+  return decoded;
 }
 
 /** Visits the same pages as hyparquet does. The constructor throws if one of them is damaged. */

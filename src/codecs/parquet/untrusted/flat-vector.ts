@@ -180,7 +180,7 @@ function lookUp({ view, offset }: DataReader, entries: Int32Array, into: Int32Ar
   const width = view.getUint8(offset);
   if (width > 32) throw new RangeError('a code has too many bits');
   let at = offset + 1;
-  for (let cell = 0; cell < into.length; ) {
+  for (let cell = 0; cell < into.length;) {
     let header = width === 0 ? into.length : 0;
     for (let shift = 0, more = width > 0; more; shift += 7) {
       if (shift > 28) throw new RangeError('a run of codes is too long');

@@ -28,7 +28,7 @@ export function bitWidth(value: number): number {
 export function checkRuns({ view, offset }: DataReader, bits: number, count: number): void {
   if (bits > 32) throw new Error(`a page has values of ${bits} bits`);
   const reader = { view, offset };
-  for (let seen = 0; seen < count && reader.offset < view.byteLength; ) {
+  for (let seen = 0; seen < count && reader.offset < view.byteLength;) {
     const header = readVarInt(reader);
     const isPacked = (header & 1) === 1;
     const length = header >>> 1;

@@ -1,7 +1,10 @@
 /** Decodes the columns of a row group of a user's Parquet file, and assembles the nested ones. */
 import type { ColumnMetaData, DecodedArray, ParquetParsers, RowGroup, SchemaTree } from 'hyparquet';
-import { assembleNested } from 'hyparquet/src/assemble.js';
+import { assembleColumn } from 'hyparquet/src/assemble.js';
 import { DEFAULT_PARSERS } from 'hyparquet/src/convert.js';
+import { isFlatColumn } from 'hyparquet/src/schema.js';
+import type { AsyncPages } from 'hyparquet/src/types.js';
+import { flatten } from 'hyparquet/src/utils.js';
 import type { StoredFile } from '../../../base/bytes/bytes.ts';
 import { readChunk } from './column-chunk.ts';
 import type { FlatVector } from './flat-vector.ts';
@@ -79,20 +82,20 @@ export async function readRowGroup(
   for (const column of schema.children) {
     const { name } = column.element;
     try {
-      const leaves = new Map<string, DecodedArray | FlatVector>();
+      const leaves = new Map<string, AsyncPages>();
+      let vector: FlatVector | undefined;
       for (const schemaPath of leafPaths([schema, column])) {
         const { path } = schemaPath.at(-1)!;
         const metadata = chunks.get(JSON.stringify(path));
         if (metadata === undefined) throw new Error('it is missing from a row group');
         const own = binary.has(name) && isUntyped(schemaPath) ? binaryParsers : parsers;
-        leaves.set(path.join('.'), await readChunk(file, { metadata, schemaPath, rows }, own));
+        const chunk = await readChunk(file, { metadata, schemaPath, rows }, own);
+        // Only a flat column can be a vector.
+        if ('cells' in chunk) vector = chunk;
+        else leaves.set(path.join('.'), chunk);
       }
-      // Only a top-level column can be a vector.
-      if (column.children.length > 0)
-        assembleNested(leaves as Map<string, DecodedArray>, column, parsers);
-      const values = leaves.get(name);
-      if (values === undefined) throw new Error('its nested values are damaged');
-      columns.push(values);
+      if (isFlatColumn([schema, column])) columns.push(vector ?? flatten(leaves.get(name)!.data));
+      else columns.push(assembleColumn(column, leaves, parsers, 0, rows));
     } catch (cause) {
       throw new Error(`column ${name}: ${reasonOf(cause)}`, { cause });
     }

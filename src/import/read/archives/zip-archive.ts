@@ -64,7 +64,7 @@ async function* unzipped(entry: FileEntry): AsyncGenerator<Uint8Array> {
   done.catch((error) => stream?.error(error));
   const reader = readable.getReader();
   try {
-    for (let bytes = 0; ; ) {
+    for (let bytes = 0; ;) {
       const { done: hasEnded, value } = await reader.read();
       if (hasEnded) break;
       bytes += value.length;

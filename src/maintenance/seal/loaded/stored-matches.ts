@@ -73,7 +73,7 @@ export class StoredMatches {
     const { object, times, from, end } = stored;
     const own = this.#times;
     const until = this.#source.runStarts[run + 1]!;
-    for (let at = stored.start, row = this.#source.runStarts[run]!; at < end && row < until; ) {
+    for (let at = stored.start, row = this.#source.runStarts[run]!; at < end && row < until;) {
       const cell = 2 * (at - from);
       const order = compareInt64(times[cell]!, times[cell + 1]!, own[2 * row]!, own[2 * row + 1]!);
       if (order === 0 && object.isExcluded?.[at] !== 1) {

@@ -3,7 +3,7 @@
  * many rows of a series. Their values change slowly, so that whole blocks of rows pass or do not.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'vitest';
 import { withDatabase } from '../../../../test/differential/database.ts';
 import { scaled } from '../../../../test/harness/scale.ts';
@@ -53,7 +53,7 @@ const condition = fc
 
 test('conditions choose the rows that SQL chooses', async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       data,
       fc.array(condition, { minLength: 12, maxLength: 12 }),
       async ({ doubles, integers }, conditions) => {

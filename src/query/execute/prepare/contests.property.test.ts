@@ -4,7 +4,7 @@
  * and with other measures.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { type Database, withDatabase } from '../../../../test/differential/database.ts';
 import { scaled } from '../../../../test/harness/scale.ts';
@@ -90,7 +90,7 @@ async function inHistories<T>(
 ): Promise<void> {
   const some = fc.array(statements, { minLength: 8, maxLength: 8 });
   await fc.assert(
-    fc.asyncProperty(history, some, async (one, all) => {
+    fc.property(history, some, async (one, all) => {
       await withDatabase(async (database) => {
         await replay(database, one);
         const plan = await database.explain('SELECT count(*) FROM iot.sensors');
@@ -98,7 +98,7 @@ async function inHistories<T>(
         for (const statement of all) await check(database, statement);
       });
     }),
-    { numRuns: scaled(6), interruptAfterTimeLimit: 60_000 },
+    { numRuns: scaled(6), plugins: [fc.interruptAfterTimeLimit(60_000)] },
   );
 }
 

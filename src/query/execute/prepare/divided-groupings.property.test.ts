@@ -3,7 +3,7 @@
  * answers of SQL over all rows. The rows and the statements are random.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { withDatabase } from '../../../../test/differential/database.ts';
 import { scaled } from '../../../../test/harness/scale.ts';
@@ -122,7 +122,7 @@ const statement = fc
 
 test('groups made of smaller groups are those of SQL', async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.record({ first: rows, upserts: changes }),
       fc.array(statement, { minLength: 10, maxLength: 10 }),
       async ({ first, upserts }, statements) => {

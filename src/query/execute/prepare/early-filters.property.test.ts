@@ -3,7 +3,7 @@
  * them. Conditions must not be moved to where they would hold for other rows.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'vitest';
 import { withDatabase } from '../../../../test/differential/database.ts';
 import { scaled } from '../../../../test/harness/scale.ts';
@@ -48,7 +48,7 @@ const STATEMENTS: readonly string[] = [
 
 test('rows that SQL never gets would have been left out', async () => {
   await fc.assert(
-    fc.asyncProperty(rows, async (all) => {
+    fc.property(rows, async (all) => {
       await withDatabase(async (database) => {
         await write(database, [FIRST, ...all], 1);
         for (const sql of STATEMENTS)

@@ -3,7 +3,7 @@
  * NULLs, late rows and upserts, in one tile or two. So are groupings, aggregates and conditions.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { type Database, withDatabase } from '../../../../test/differential/database.ts';
 import { scaled } from '../../../../test/harness/scale.ts';
@@ -47,7 +47,7 @@ const data = fc.record({ first: rows, upserts: changes });
 
 test('a kernel and SQL give the same answers', async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       data,
       fc.array(query, { minLength: 8, maxLength: 8 }),
       async ({ first, upserts }, queries) => {
@@ -65,7 +65,7 @@ test('a kernel and SQL give the same answers', async () => {
 
 test('a kernel over decoded objects gives the same answers', async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       data,
       fc.array(query, { minLength: 6, maxLength: 6 }),
       fc.array(rowQuery, { minLength: 6, maxLength: 6 }),
@@ -86,7 +86,7 @@ test('a kernel over decoded objects gives the same answers', async () => {
 
 test('groups of several tiles are those of all rows, also if each part is grouped alone', async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       data,
       fc.uniqueArray(fc.integer({ min: 1, max: 3990 }), { maxLength: 4 }),
       fc.array(query, { minLength: 8, maxLength: 8 }),
@@ -106,7 +106,7 @@ test('groups of several tiles are those of all rows, also if each part is groupe
 
 test('a result that needs no SQL is in the same order, from and up to the same row', async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       data,
       fc.array(ordered, { minLength: 6, maxLength: 6 }),
       async ({ first, upserts }, statements) => {
@@ -124,7 +124,7 @@ test('a result that needs no SQL is in the same order, from and up to the same r
 
 test('rows that need no SQL are the same, and in the same order', async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       data,
       fc.array(rowQuery, { minLength: 8, maxLength: 8 }),
       async ({ first, upserts }, statements) => {
@@ -144,7 +144,7 @@ test('rows that need no SQL are the same, and in the same order', async () => {
 
 test('a kernel inside of a larger statement changes none of its rows', async () => {
   await fc.assert(
-    fc.asyncProperty(data, async ({ first, upserts }) => {
+    fc.property(data, async ({ first, upserts }) => {
       await withDatabase(async (database) => {
         await load(database, first, changed(first, upserts));
         for (const sql of AROUND) await expectSameRows(database, sql, { mayFail: true });

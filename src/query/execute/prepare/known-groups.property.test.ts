@@ -1,6 +1,6 @@
 /** Tests that questions answered without reading objects have the answers of their rows. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { expectReferenceResult } from '../../../../test/differential/compare.ts';
 import { withDatabase } from '../../../../test/differential/database.ts';
@@ -33,7 +33,7 @@ const history = fc.record({ periods: fc.tuple(rows, rows, rows), late: rows });
 
 test('numbers of rows and their times are those of the rows', async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       history,
       fc.array(statement, { minLength: 8, maxLength: 8 }),
       async ({ periods, late }, statements) => {

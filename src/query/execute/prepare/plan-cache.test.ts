@@ -2,7 +2,7 @@
  * Tests that plans which are made from an earlier one are the same as if planned from the start.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeAll, describe, expect, it, test } from 'vitest';
 import { OWNER, START_MS } from '../../../../test/support/components/new-catalog.ts';
 import { type IngestWorld, newIngest } from '../../../../test/support/components/new-ingest.ts';
@@ -119,7 +119,7 @@ const SELECTS: readonly ((where: string) => string)[] = [
        FROM iot.sensors WHERE ${where}`,
 ];
 
-test('plans of one form are those that planning from the start gives', () => {
+test('plans of one form are those that planning from the start gives', async () => {
   const statements = fc
     .tuple(
       fc.constantFrom(...SELECTS),
@@ -134,7 +134,7 @@ test('plans of one form are those that planning from the start gives', () => {
         },
       ),
     );
-  fc.assert(
+  await fc.assert(
     fc.property(statements, (all) => {
       const forms = new PlanCache();
       for (const sql of all)

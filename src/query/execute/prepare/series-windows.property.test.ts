@@ -4,7 +4,7 @@
  * late or a second time.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'vitest';
 import { expectReferenceResult } from '../../../../test/differential/compare.ts';
 import { withDatabase } from '../../../../test/differential/database.ts';
@@ -52,7 +52,7 @@ const statement = fc
 test('the window operator finds the same previous rows as SQL', async () => {
   const statements = fc.array(statement, { minLength: 8, maxLength: 8 });
   await fc.assert(
-    fc.asyncProperty(rows, statements, async (all, asked) => {
+    fc.property(rows, statements, async (all, asked) => {
       await withDatabase(async (database) => {
         const first = { ...FIRST, second: 0 };
         const isLate = (at_: number): boolean => at_ % 5 === 0;

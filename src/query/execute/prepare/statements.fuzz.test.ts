@@ -1,6 +1,6 @@
 /** No statement makes the parser, the analyser or the planner fail with an internal error. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeAll, expect, test } from 'vitest';
 import { OWNER, START_MS } from '../../../../test/support/components/new-catalog.ts';
 import { type IngestWorld, newIngest } from '../../../../test/support/components/new-ingest.ts';
@@ -61,8 +61,8 @@ const ODD_WORDS = [
   '0s',
 ];
 
-test('a mutated statement is planned or rejected', () => {
-  fc.assert(fc.property(mutatedWords(SAMPLES, ODD_WORDS), planOrReject), FUZZ_RUNS);
+test('a mutated statement is planned or rejected', async () => {
+  await fc.assert(fc.property(mutatedWords(SAMPLES, ODD_WORDS), planOrReject), FUZZ_RUNS);
 });
 
 test.each(Object.entries(LONG_STATEMENTS))(

@@ -1,6 +1,6 @@
 /** Tests that summaries of objects give the answers of their rows. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { expectReferenceResult } from '../../../../test/differential/compare.ts';
 import { Database, withDatabase } from '../../../../test/differential/database.ts';
@@ -152,7 +152,7 @@ test('little of an object is extracted for one statement, with the same answer',
   const plan = await database.explain(one, 'cold-default');
   expect(plan).toContain('divided into 2 fragments');
   await fc.assert(
-    fc.asyncProperty(statementOf(['bin(time, 1m)', 'bin(time, 7s)'], OF_ROWS), async (sql) => {
+    fc.property(statementOf(['bin(time, 1m)', 'bin(time, 7s)'], OF_ROWS), async (sql) => {
       await expectReferenceResult(database, sql, COLD);
     }),
     { numRuns: scaled(30) },
@@ -164,7 +164,7 @@ test('random statements have the same answers, with late and replaced rows', asy
   const replaced = rowsFrom(-3600).slice(40, 60);
   await write(database, [...late, ...replaced.map((row) => ({ ...row, cells: FIRST.cells }))], 2);
   await fc.assert(
-    fc.asyncProperty(statementOf(BINS, [...SUMS.split(', '), ...CHOSEN]), async (sql) => {
+    fc.property(statementOf(BINS, [...SUMS.split(', '), ...CHOSEN]), async (sql) => {
       await expectReferenceResult(database, sql, COLD);
     }),
     { numRuns: scaled(60) },

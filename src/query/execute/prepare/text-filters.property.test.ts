@@ -3,7 +3,7 @@
  * them once for each dictionary entry as when SQL evaluates them for each row.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'vitest';
 import { withDatabase } from '../../../../test/differential/database.ts';
 import { inTurns, scaled } from '../../../../test/harness/scale.ts';
@@ -91,7 +91,7 @@ const nextStatements = inTurns(STATEMENTS, 2);
 
 test('scans evaluate functions of strings as SQL does', async () => {
   await fc.assert(
-    fc.asyncProperty(rows, async (all) => {
+    fc.property(rows, async (all) => {
       await withDatabase(async (database) => {
         await write(database, [FIRST, ...all.slice(0, 100)], 1);
         await database.seal('sensors', { cut: false });

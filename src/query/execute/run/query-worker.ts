@@ -89,7 +89,7 @@ export class QueryWorker {
           this.#stopSilenceTimer = undefined;
         } else this.#receive(message);
       });
-      this.#thread.on('error', (error) => {
+      this.#thread.on('error', (error: Error) => {
         this.#error = error;
         reject(error);
       });

@@ -1,6 +1,6 @@
 /** Tests how the rows of a run are divided into pages and encoded. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { SPILL_FOLDER } from '../../../../test/support/servers/spill-folder.ts';
 import { assert } from '../../../base/assert.ts';
@@ -34,7 +34,7 @@ async function pagesOf(lengths: readonly number[], request: PageRequest): Promis
     kind: 'varchar',
   });
   const pages: string[] = [];
-  for (let isLast = false; !isLast; ) {
+  for (let isLast = false; !isLast;) {
     const result = await run.page(request);
     if (result.kind === 'failed') {
       pages.push(result.text);
@@ -67,7 +67,7 @@ function plainPages(lengths: readonly number[], { rowsMax, bytesMax }: PageReque
 
 test('a page is cut where the next row would be one too many or not fit', async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(fc.integer({ min: 0, max: 60 }), { maxLength: 40 }),
       fc.record({
         rowsMax: fc.integer({ min: 1, max: 50 }),
@@ -174,7 +174,7 @@ test.each(['trino', 'values'] as const)(
   async (encoding) => {
     const run = runOf('SELECT range::INTEGER FROM range(5000)', { kind: 'integer' });
     const found: unknown[] = [];
-    for (let isLast = false; !isLast; ) {
+    for (let isLast = false; !isLast;) {
       const { rows, last } = await nextPage(run, encoding, Number.MAX_SAFE_INTEGER);
       expect(rows.length).toBeLessThanOrEqual(10_000);
       found.push(

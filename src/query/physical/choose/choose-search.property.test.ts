@@ -1,6 +1,6 @@
 /** Tests that a bound on the first sort key never removes a row of the result. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, test } from 'vitest';
 import { expectReferenceResult } from '../../../../test/differential/compare.ts';
 import { Database } from '../../../../test/differential/database.ts';
@@ -71,7 +71,7 @@ const statements = fc
 
 test('top-N over objects returns the rows of the reference mode', async () => {
   await fc.assert(
-    fc.asyncProperty(statements, async (sql) => {
+    fc.property(statements, async (sql) => {
       await expectReferenceResult(database, sql, {
         executors: ['cold-default', 'files'],
         isOrdered: true,

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { TableId } from '../../../base/brand.ts';
 import { ALL_TIMES } from '../../../base/types.ts';
@@ -26,8 +26,8 @@ const object = fc.record({ key: fc.string({ minLength: 4 }), rows: fc.nat(5000) 
 const objects = fc.uniqueArray(object, { selector: ({ file }) => file.key, maxLength: 60 });
 const processes = fc.uniqueArray(fc.string({ minLength: 1 }), { minLength: 1, maxLength: 6 });
 
-test('every object is in one share of bounded size', () => {
-  fc.assert(
+test('every object is in one share of bounded size', async () => {
+  await fc.assert(
     fc.property(objects, processes, fc.integer({ min: 1, max: 20_000 }), (all, names, cellsMax) => {
       const shares = shareObjects(all, { readers: () => names, cellsMax });
       const shared = shares.flatMap(({ splits }) => splits);
@@ -42,8 +42,8 @@ test('every object is in one share of bounded size', () => {
   );
 });
 
-test('a process that leaves moves only its own objects, and the order of names is no matter', () => {
-  fc.assert(
+test('a process that leaves moves only its own objects, and the order of names is no matter', async () => {
+  await fc.assert(
     fc.property(fc.string(), processes, (key, names) => {
       const order = byPreference(key, names);
       expect(byPreference(key, names.toReversed())).toEqual(order);

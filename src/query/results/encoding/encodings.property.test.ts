@@ -3,7 +3,7 @@
  * nested ones and NULLs.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { scaled } from '../../../../test/harness/scale.ts';
 import { assertDefined } from '../../../base/assert.ts';
@@ -260,8 +260,8 @@ function pageOf({ columns, rows }: Table, encoding: PageEncoding): Uint8Array {
 
 const textOf = (page: Uint8Array) => Buffer.from(page).toString();
 
-test('a Timestream page has the bytes that JSON.stringify makes of its rows', () => {
-  fc.assert(
+test('a Timestream page has the bytes that JSON.stringify makes of its rows', async () => {
+  await fc.assert(
     fc.property(tables, ({ columns, rows }) => {
       const expected = rows.map((row) =>
         JSON.stringify({ Data: columns.map((type, at) => datum(type, row[at] ?? null)) }),
@@ -279,8 +279,8 @@ test('the smallest integer, which has no positive counterpart, is written in dig
 
 test.each(['trino', 'trino-millis'] as const)(
   'a page in %s has a JSON array per row',
-  (encoding) => {
-    fc.assert(
+  async (encoding) => {
+    await fc.assert(
       fc.property(tables, (table) => {
         const expected = table.rows.map((row) =>
           trinoJson(rowType(table.columns), row, encoding === 'trino'),
@@ -292,8 +292,8 @@ test.each(['trino', 'trino-millis'] as const)(
   },
 );
 
-test('a page of values has the values of its rows', () => {
-  fc.assert(
+test('a page of values has the values of its rows', async () => {
+  await fc.assert(
     fc.property(tables, (table) => {
       expect(decodedValues(pageOf(table, 'values'))).toEqual(table.rows);
     }),
@@ -301,17 +301,17 @@ test('a page of values has the values of its rows', () => {
   );
 });
 
-test('a typed scalar is formatted as in a Timestream page', () => {
+test('a typed scalar is formatted as in a Timestream page', async () => {
   for (const [kind, values] of Object.entries(SCALARS)) {
     const type = { kind } as SqlType;
-    fc.assert(fc.property(values, (x) => typedText(x, type) === scalarText(type.kind, x)));
+    await fc.assert(fc.property(values, (x) => typedText(x, type) === scalarText(type.kind, x)));
   }
 });
 
 test.each(['trino', 'trino-millis'] as const)(
   'a page in %s can pass between members as Timestream JSON',
-  (encoding) => {
-    fc.assert(
+  async (encoding) => {
+    await fc.assert(
       fc.property(tables, (table) => {
         const columns = table.columns.map((type) => ({ name: 'c', type }));
         const received = columns.map(({ name, type }) => ({

@@ -66,7 +66,7 @@ function columnWriters(
   types: readonly SqlType[],
 ): readonly DatumWriter[] {
   const writers: DatumWriter[] = [];
-  for (let at = 0; at < types.length; ) {
+  for (let at = 0; at < types.length;) {
     const type = assertDefined(types[at], 'a type');
     const from = at;
     do at += 1;

@@ -91,7 +91,7 @@ export class ResultFiles {
     await this.#removeHandedOut(1);
     const page = { rows: NO_ROWS, rowCount: 0 };
     if (this.#isComplete) return { ...page, last: true };
-    for (let rows = 0; rows < ROWS_PER_PAGE && this.#finished.length === 0; ) {
+    for (let rows = 0; rows < ROWS_PER_PAGE && this.#finished.length === 0;) {
       const chunk = await this.#stream.next();
       await this.#turn();
       if (chunk === null) {

@@ -1,15 +1,15 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { GroupTable } from '../../../base/collections/group-table.ts';
 import { BINNED_INTS, BinSlots } from './bin-slots.ts';
 
-test('bins in any order get the same slots as in a hash table', () => {
+test('bins in any order get the same slots as in a hash table', async () => {
   const half = fc.integer({ min: -2, max: 2 });
   const group = fc.record({
     bins: fc.array(fc.tuple(half, half), { maxLength: 40, size: 'max' }),
     endsBlock: fc.boolean(),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(group), fc.nat(20), (groups, expected) => {
       const slots = new BinSlots(expected);
       const table = new GroupTable(BINNED_INTS);

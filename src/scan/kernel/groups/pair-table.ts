@@ -32,7 +32,7 @@ export class PairTable {
   numberAll(lefts: Int32Array, rights: Int32Array, { from, until }: RowRange): void {
     this.#small ??= new Int32Array(1 << (2 * SMALL_BITS));
     const small = this.#small;
-    for (let at = from; at < until; ) {
+    for (let at = from; at < until;) {
       // This loop over known small pairs makes no calls, so V8 loads its arrays only once.
       for (; at < until; at++) {
         const left = lefts[at]!;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { floorTo } from '../../../base/numbers/arithmetic.ts';
 import { toBigInt } from '../../../base/numbers/int64.ts';
@@ -16,11 +16,11 @@ function sliceOf(times: readonly bigint[]): SliceRows {
   return rows as unknown as SliceRows;
 }
 
-test('each row is in the bin that exact division gives', () => {
+test('each row is in the bin that exact division gives', async () => {
   const size = fc.bigInt({ min: BIN_NANOS_MIN, max: BIN_NANOS_MAX });
   const step = fc.tuple(fc.constantFrom(0n, 0n, 1n, 1n, 2n, 1000n), fc.constantFrom(-1n, 0n, 1n));
   const slice = fc.tuple(fc.bigInt({ min: -TIME_MAX, max: TIME_MAX }), fc.array(step));
-  fc.assert(
+  await fc.assert(
     fc.property(size, fc.array(slice), (nanos, slices) => {
       const key = new Int32Array(3);
       const bins = new TimeBins(nanos, key);

@@ -60,7 +60,7 @@ export class TimeBins {
     const { reader } = tile;
     this.#order = order;
     reader.timesOf(slice, this.#times);
-    for (let row = from; row < until; ) {
+    for (let row = from; row < until;) {
       if (row > from) this.#nextBin();
       if (row === from || !this.#isInBin(row)) this.#findBin(row);
       const end = this.#end(row, until);

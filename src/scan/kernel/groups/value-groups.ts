@@ -220,7 +220,7 @@ export class ValueGroups {
     const numbers = this.#numbers;
     const { runStarts } = vectorLoops();
     let run = this.#count;
-    for (let first = from; first < until; ) {
+    for (let first = from; first < until;) {
       const end = runStarts[run + 1]!;
       const last = this.#slotsOfRuns[run]!;
       runs.push(

@@ -105,7 +105,7 @@ export class ValueKey {
     ordinals.bind(rows.source, stored.dictionary);
     const { mapping } = ordinals;
     if (this.#allKnown(rows, some, mapping)) return;
-    for (let i = this.#knownTexts(rows, some, some.from, mapping); i < some.until; ) {
+    for (let i = this.#knownTexts(rows, some, some.from, mapping); i < some.until;) {
       this.numbers[i] = ordinals.ordinalOf(ints[base + rows.order[some.positions[i]!]!]!);
       i = this.#knownTexts(rows, some, i + 1, mapping);
     }

@@ -98,7 +98,7 @@ export class Batch implements OpenRowGroup {
     if (rows.length === this.rows) return this;
     const starts = this.starts.slice();
     for (let partition = 0, kept = 0; partition < starts.length; partition++) {
-      for (const start = starts[partition]!; kept < rows.length && rows[kept]! < start; ) kept++;
+      for (const start = starts[partition]!; kept < rows.length && rows[kept]! < start;) kept++;
       starts[partition] = kept;
     }
     return new Batch(this.space, starts, this.sourceAt(rows));

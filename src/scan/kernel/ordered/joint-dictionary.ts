@@ -46,7 +46,7 @@ export class JointDictionary implements ColumnDictionary {
   /** Returns the index of the tile to which a joint code belongs, by binary search. */
   #find(code: number): number {
     let low = 0;
-    for (let high = this.#firsts.length - 1; low < high; ) {
+    for (let high = this.#firsts.length - 1; low < high;) {
       const middle = (low + high + 1) >>> 1;
       if (this.#firsts[middle]! <= code) low = middle;
       else high = middle - 1;

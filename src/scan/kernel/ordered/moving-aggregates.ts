@@ -143,7 +143,7 @@ export function extremeRows(cells: Cells, frames: Frames, sign: 1 | -1, arena: A
       while (tail > head && compareValues(cells, next, queue[tail - 1]!) === sign) tail--;
       queue[tail++] = next;
     }
-    for (const start = from[row]!; head < tail && queue[head]! < start; ) head++;
+    for (const start = from[row]!; head < tail && queue[head]! < start;) head++;
     found[row] = head < tail ? queue[head]! : NO_ROW;
   }
   return found;

@@ -156,7 +156,7 @@ export function textResults(
   return {
     write(out, from, until) {
       const codes = newInts(until - from);
-      for (let slot = from; slot < until; ) {
+      for (let slot = from; slot < until;) {
         const row = slot - from;
         const dictionary = dictionaryOf(slot);
         for (; slot < until && dictionaryOf(slot) === dictionary; slot++) {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { scanDictionary } from '../../../engine/api.ts';
 import { FilledColumn } from './filled-column.ts';
@@ -41,7 +41,7 @@ const VALUES = {
   bigint: fc.constantFrom(0n, -1n, 1n, 2n ** 62n, 2n ** 62n + 1n, -(2n ** 63n)),
 } as const;
 
-test('rows are in the order that comparing them pair by pair gives', () => {
+test('rows are in the order that comparing them pair by pair gives', async () => {
   const columns = fc.array(
     fc.record({
       type: fc.constantFrom('varchar', 'double', 'bigint'),
@@ -62,7 +62,7 @@ test('rows are in the order that comparing them pair by pair gives', () => {
       )
       .map((values) => ({ all, rows, values })),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(cases, ({ all, rows, values }) => {
       const order = all.map(({ type, ...direction }, at) => ({
         column: filled(type, values[at] ?? []),

@@ -1,6 +1,6 @@
 /** Tests that a sweep over adjacent strings finds the same matches as testing each of them. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { scaled } from '../../../../test/harness/scale.ts';
 import { expressionAtStart, translateJavaRegexp } from '../../../base/text/java-regexp.ts';
@@ -49,11 +49,11 @@ function expectSameMatches(tested: TextCondition, texts: readonly string[]): voi
   expect(codes.map((code) => results[code] === 1)).toEqual(texts.map(expected));
 }
 
-test('random patterns match the same strings', () => {
+test('random patterns match the same strings', async () => {
   const texts = [joined(...LETTERS, '\n'), joined(...LETTERS, 'é')].map((text) =>
     fc.array(text, { minLength: 20 }),
   );
-  fc.assert(fc.property(condition, fc.oneof(...texts), expectSameMatches), {
+  await fc.assert(fc.property(condition, fc.oneof(...texts), expectSameMatches), {
     numRuns: scaled(2000),
   });
 });

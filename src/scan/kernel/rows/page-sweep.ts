@@ -72,7 +72,7 @@ export class PageSweep {
     mark: number,
   ): void {
     this.#memory.set(this.#literal);
-    for (let first = from; first < until; ) {
+    for (let first = from; first < until;) {
       const count = this.#load(dictionary, first, Math.min(BATCH_TEXTS_MAX, until - first));
       if (count > 0) this.#markBatch(results.subarray(first, first + count), mark);
       else if (this.#matches(dictionary.text(first))) results[first] = mark;

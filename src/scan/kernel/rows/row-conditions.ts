@@ -156,7 +156,7 @@ class OfText extends ColumnTest {
     let count = 0;
     // The outer loop tests one code. The inner one continues up to the next untested code, and
     // makes no calls, so that V8 loads its arrays only once.
-    for (let at = from; at < until; ) {
+    for (let at = from; at < until;) {
       this.#test.resultOf(tested, ints[base + order[at]!]!);
       const { results } = tested;
       for (; at < until; at++) {

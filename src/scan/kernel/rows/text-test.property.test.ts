@@ -1,6 +1,6 @@
 /** Tests that conditions have the same results on the bytes of strings as on decoded strings. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { scaled } from '../../../../test/harness/scale.ts';
 import type { TextCondition } from '../../../operators/api.ts';
@@ -48,9 +48,9 @@ function withBytes(texts: readonly string[], knownCodes?: ReadonlyMap<string, nu
   return { source, counts };
 }
 
-test('a condition has the same result on bytes as on the decoded string', () => {
+test('a condition has the same result on bytes as on the decoded string', async () => {
   const strings = fc.array(stringOf(LETTERS), { minLength: 20, maxLength: 30 });
-  fc.assert(
+  await fc.assert(
     fc.property(condition, strings, (tested, texts) => {
       const resultsIn = (source: SeriesSource) => {
         const textTest = new TextTest(tested);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import { floorTo } from '../../../base/numbers/arithmetic.ts';
@@ -16,8 +16,8 @@ function vectorOf(values: readonly bigint[], from = 0) {
   return { rows, cells };
 }
 
-test('times in any order are rounded down to their bins, also before 1970', () => {
-  fc.assert(
+test('times in any order are rounded down to their bins, also before 1970', async () => {
+  await fc.assert(
     fc.property(times, fc.oneof(fc.bigInt(1n, 2n ** 52n), fc.bigInt(1n, 4n)), (values, size) => {
       const { rows, cells } = vectorOf(values);
       loops.floorTo(rows, cells, size);
@@ -27,8 +27,8 @@ test('times in any order are rounded down to their bins, also before 1970', () =
   );
 });
 
-test('a range keeps the rows inside or outside of it, and includes both ends', () => {
-  fc.assert(
+test('a range keeps the rows inside or outside of it, and includes both ends', async () => {
+  await fc.assert(
     fc.property(times, time, time, fc.boolean(), (values, a, b, isInside) => {
       const [first, last] = a < b ? [a, b] : [b, a];
       const { rows, cells } = vectorOf(values);
@@ -41,10 +41,10 @@ test('a range keeps the rows inside or outside of it, and includes both ends', (
   );
 });
 
-test('runs end exactly where one of the columns changes', () => {
+test('runs end exactly where one of the columns changes', async () => {
   const length = fc.oneof(fc.integer({ min: 8, max: 70 }), fc.constant(CHUNK_ROWS_MAX));
   const step = fc.integer({ min: 1, max: 100 });
-  fc.assert(
+  await fc.assert(
     fc.property(length, fc.nat(7), fc.tuple(step, step, step), (until, from, steps) => {
       const [wide, codes, bytes] = steps.map((each) =>
         Array.from({ length: until }, (_, row) => Math.floor(row / each)),

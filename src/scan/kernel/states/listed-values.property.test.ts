@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { select } from './listed-values.ts';
 
@@ -11,9 +11,9 @@ const ORDERS: readonly ((at: number, size: number) => number)[] = [
   (at) => (at % 7 === 0 ? Infinity : Math.imul(at, 0x9e3779b1)),
 ];
 
-test('selecting a rank finds the value that sorting puts there, also repeatedly', () => {
+test('selecting a rank finds the value that sorting puts there, also repeatedly', async () => {
   const sizes = fc.integer({ min: 1, max: 3000 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(...ORDERS), sizes, fc.nat(), (valueAt, size, some) => {
       const values = Float64Array.from({ length: size + 5 }, (_, at) => valueAt(at, size));
       const sorted = values.slice(0, size).sort();

@@ -1,6 +1,6 @@
 /** Tests percentiles and numbers of different values where there are too many to count exactly. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { scaled } from '../../../../test/harness/scale.ts';
 import { FilledColumn } from '../results/filled-column.ts';
@@ -43,8 +43,8 @@ const data = fc.record({
   seed: fc.integer(),
 });
 
-test('values are counted alike in any order, and however they are divided', () => {
-  fc.assert(
+test('values are counted alike in any order, and however they are divided', async () => {
+  await fc.assert(
     fc.property(data, fc.double({ min: 0, max: 1, noNaN: true }), (each, share) => {
       const values = numbers(each.count, each.seed, each.spread).map((value) => each.sign * value);
       const cut = Math.floor(share * values.length);
@@ -59,8 +59,8 @@ test('values are counted alike in any order, and however they are divided', () =
   );
 });
 
-test('a value that stands for others differs from them by less than 0.8 %', () => {
-  fc.assert(
+test('a value that stands for others differs from them by less than 0.8 %', async () => {
+  await fc.assert(
     fc.property(data, ({ type, sign, spread, count, seed }) => {
       const values = numbers(count, seed, spread).map((value) => sign * value);
       const sorted = Float64Array.from(values).sort();
@@ -106,8 +106,8 @@ function countIn(distinct: DistinctValues): number {
   return column.cells32[0]!;
 }
 
-test('different values are counted alike however they are divided, and nearly right', () => {
-  fc.assert(
+test('different values are counted alike however they are divided, and nearly right', async () => {
+  await fc.assert(
     fc.property(fc.constantFrom(100, 4096, 30_000), fc.integer(), (count, seed) => {
       const once = Array.from({ length: count }, (_, at) => (at + (seed % 1e6)) / 8);
       const values = [...once, ...once.slice(0, 50)];

@@ -91,7 +91,7 @@ export class TimeSeries implements MergingAccumulator {
   #addStretches(slot: number, from: number, until: number): void {
     const { valid } = this.#view;
     const order = this.#order;
-    for (let at = from; at < until; ) {
+    for (let at = from; at < until;) {
       const first = order[at]!;
       let end = first;
       for (; at < until && order[at] === end && valid?.[at] !== 0; at++) end++;

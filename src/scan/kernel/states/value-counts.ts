@@ -113,7 +113,7 @@ export class ValueCounts {
 
   /** Counts the values of the rows `from` up to, not including, `until`. */
   addRows(slot: number, column: CountedCells, from: number, until: number): void {
-    for (let row = from; row < until; ) {
+    for (let row = from; row < until;) {
       const isConverted = this.#isInteger && !this.#hasIntegers(slot);
       const cells = isConverted ? asDoubles(column, row, until) : column;
       if (until - row >= SMALL_ROWS_MIN) row = this.#addSmall(slot, cells, row, until);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { hash32 } from '../../../base/bytes/hash.ts';
 import { TextTable } from './text-table.ts';
@@ -9,8 +9,8 @@ const TEXT = fc.oneof(
   fc.string({ unit: 'binary', maxLength: 40, size: 'max' }),
 );
 
-test('a string has the same ordinal as text and as bytes, and is returned unchanged', () => {
-  fc.assert(
+test('a string has the same ordinal as text and as bytes, and is returned unchanged', async () => {
+  await fc.assert(
     fc.property(fc.array(TEXT, { maxLength: 200, size: 'max' }), (texts) => {
       const table = new TextTable();
       const distinct = [...new Set(texts)];

@@ -1,6 +1,6 @@
 /** Tests that packed vectors restore their values bit for bit, and what they cost. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { scaled } from '../../../../test/harness/scale.ts';
 import { createMemoryStore } from '../../../memory/api.ts';
@@ -60,29 +60,32 @@ const VALUES: Record<CellKind, fc.Arbitrary<readonly Value[]>> = {
   ),
 };
 
-test.each(Object.keys(VALUES) as CellKind[])('vectors of kind %s keep their values', (kind) => {
-  const rows = fc.constantFrom(1, 7, 1024, 1025, 2100);
-  fc.assert(
-    fc.property(VALUES[kind], rows, fc.constantFrom(1, 1, 2, 37, 2048), (pool, length, step) => {
-      const values = Array.from({ length }, (_, row) =>
-        row % step === 0 ? pool[(row / step) % pool.length]! : null,
-      );
-      const block = blocks.add(pack(kind, values));
-      const chunk = new PackedChunk(kind, NO_DICTIONARY);
-      chunk.moveTo(slabs, block.address, length);
-      const isWrong = (value: Value, row: number): boolean => {
-        const { bounds, nulls } = chunk.zoneOf(row & -1024);
-        if (!Object.is(valueAt(kind, chunk, row), value)) return true;
-        if (value === null) return nulls === 'none';
-        const isWithin = bounds[0]! <= Number(value) && Number(value) <= bounds[1]!;
-        return !(isWithin || (Number.isNaN(bounds[0]) && Number.isNaN(bounds[1])));
-      };
-      expect(values.findIndex(isWrong)).toBe(-1);
-      blocks.drop(block);
-    }),
-    { numRuns: scaled(300) },
-  );
-});
+test.each(Object.keys(VALUES) as CellKind[])(
+  'vectors of kind %s keep their values',
+  async (kind) => {
+    const rows = fc.constantFrom(1, 7, 1024, 1025, 2100);
+    await fc.assert(
+      fc.property(VALUES[kind], rows, fc.constantFrom(1, 1, 2, 37, 2048), (pool, length, step) => {
+        const values = Array.from({ length }, (_, row) =>
+          row % step === 0 ? pool[(row / step) % pool.length]! : null,
+        );
+        const block = blocks.add(pack(kind, values));
+        const chunk = new PackedChunk(kind, NO_DICTIONARY);
+        chunk.moveTo(slabs, block.address, length);
+        const isWrong = (value: Value, row: number): boolean => {
+          const { bounds, nulls } = chunk.zoneOf(row & -1024);
+          if (!Object.is(valueAt(kind, chunk, row), value)) return true;
+          if (value === null) return nulls === 'none';
+          const isWithin = bounds[0]! <= Number(value) && Number(value) <= bounds[1]!;
+          return !(isWithin || (Number.isNaN(bounds[0]) && Number.isNaN(bounds[1])));
+        };
+        expect(values.findIndex(isWrong)).toBe(-1);
+        blocks.drop(block);
+      }),
+      { numRuns: scaled(300) },
+    );
+  },
+);
 
 test.each<[string, CellKind, (row: number) => Value, number]>([
   ['a dimension', 'code', (row) => row >> 11, 0.05],

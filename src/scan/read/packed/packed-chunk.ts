@@ -157,7 +157,7 @@ export class PackedChunk implements ColumnChunk {
     const [slab, out] = [this.#slab.ints, this.#ints];
     const isWide = this.#kind === 'double' || this.#kind === 'integer';
     for (let word = 0, at = 0; at < values.length; word++) {
-      for (let bits = slab[firstWord + word]!; bits !== 0 && at < values.length; ) {
+      for (let bits = slab[firstWord + word]!; bits !== 0 && at < values.length;) {
         // The row of the lowest bit that is set.
         const row = (word << 5) | (31 - Math.clz32(bits & -bits));
         if (isWide) {

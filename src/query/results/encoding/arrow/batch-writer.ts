@@ -183,7 +183,7 @@ export class BatchWriter {
     let at = 0;
     for (let i = 0; i < ranges.length; i += 2) {
       const until = ranges[i + 1]!;
-      for (let row = ranges[i]!; row < until; ) {
+      for (let row = ranges[i]!; row < until;) {
         const first = row;
         const text = allValid || !view.isNull(row) ? view.text(row) : '';
         do row += 1;
