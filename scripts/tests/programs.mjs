@@ -3,7 +3,7 @@
  * Cluster benchmarks and screenshots need them too: `node scripts/tests/programs.mjs`.
  */
 import { spawn, spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, rmSync, symlinkSync } from 'node:fs';
+import { existsSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { delimiter, join, resolve } from 'node:path';
 
 /** The Debian packages, each with a file that shows that it is installed. */
@@ -28,6 +28,8 @@ const DEBIAN_PACKAGES = {
 
 /** The version that docs/guides/cluster.md recommends. */
 const NATS_VERSION = 'v2.15.4';
+/** The guides need `AWS_ENDPOINT_URL`, which Debian's AWS CLI is too old to know. */
+const AWS_CLI = 'awscli==1.46.3';
 /** Its `bin` comes first on the PATH of tests (test/harness/environment.ts). */
 const TOOLS = join(import.meta.dirname, '..', '..', 'node_modules', '.cache', 'test-tools');
 /** Maximum time to wait for another installation to release the package manager's lock. */
@@ -38,7 +40,7 @@ const STEP_MS_MAX = 900_000;
 export async function providePrograms() {
   const missing = Object.keys(DEBIAN_PACKAGES).filter((name) => !existsSync(DEBIAN_PACKAGES[name]));
   const installing = installDebianPackages(missing);
-  const [recommended] = await Promise.all([recommendedNats(), installing]);
+  const [recommended] = await Promise.all([recommendedNats(), installing, providePython()]);
   const link = join(TOOLS, 'bin', 'nats-server');
   const nats = recommended ?? (await installedNats());
   mkdirSync(join(TOOLS, 'bin'), { recursive: true });
@@ -51,6 +53,29 @@ export async function providePrograms() {
     'tessera: tests install the previous release, and clients from npm, PyPI, Maven and Go, ' +
       `into ${TOOLS}`,
   );
+}
+
+/**
+ * Provides `python3` and `aws`. A version manager chooses Python by the working directory, so tests
+ * in other directories would not get the one of `.python-version`.
+ */
+async function providePython() {
+  const options = { cwd: join(import.meta.dirname, '..', '..'), encoding: 'utf8' };
+  const found = spawnSync('python3', ['-c', 'import pip, sys; print(sys.executable)'], options);
+  if (found.status !== 0) fail('these tests need the Python of .python-version, with pip.');
+  const python = found.stdout.trim();
+  const target = join(TOOLS, AWS_CLI);
+  if (!existsSync(join(target, 'bin', 'aws'))) {
+    console.log(`tessera: installing ${AWS_CLI} into ${target} …`);
+    const install = ['-m', 'pip', 'install', '--quiet', '--upgrade', '--target', target, AWS_CLI];
+    if (!(await run(python, install, { PIP_ROOT_USER_ACTION: 'ignore' })))
+      fail(`${AWS_CLI} could not be installed.`);
+  }
+  mkdirSync(join(TOOLS, 'bin'), { recursive: true });
+  const provide = (name, command) =>
+    writeFileSync(join(TOOLS, 'bin', name), `#!/bin/sh\n${command} "$@"\n`, { mode: 0o755 });
+  provide('python3', `exec "${python}"`);
+  provide('aws', `PYTHONPATH="${target}" exec "${python}" -m awscli`);
 }
 
 /** Returns the server that NATS_SERVER names, or else the recommended one if it can be built. */

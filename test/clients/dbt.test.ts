@@ -9,7 +9,8 @@ import { pythonPackages } from '../support/clients/installed-tools.ts';
 import { sharedTessera } from '../support/servers/shared-tessera.ts';
 import { rowsOf } from '../support/sql/rows.ts';
 
-const PACKAGES = ['dbt-core==1.12.0', 'dbt-trino==1.11.0'];
+/** Later versions of the parser have no wheel, and download a binary while they are installed. */
+const PACKAGES = ['dbt-core==1.12.0', 'dbt-core-experimental-parser==2.0.0a4', 'dbt-trino==1.11.0'];
 
 const server = sharedTessera();
 const rows = (sql: string) => rowsOf(server.query, sql);

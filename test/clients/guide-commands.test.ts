@@ -10,6 +10,7 @@ import { needsDeployment } from '../harness/needs.ts';
 import { CommandFolder } from '../support/clients/command-folder.ts';
 import { type GuideBlock, guideBlocks } from '../support/clients/guide-blocks.ts';
 import { clientsOf } from '../support/servers/tessera.ts';
+import { rowsOf } from '../support/sql/rows.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..');
 
@@ -120,6 +121,8 @@ async function startServer(path: string, command: string): Promise<void> {
 /** Deletes what documents have created, except for the sample data. */
 async function removeTables(): Promise<void> {
   const { write, query } = clientsOf(address);
+  for (const [database, name] of await rowsOf(query, 'SHOW ALERTS'))
+    await rowsOf(query, `DROP ALERT "${database}"."${name}"`);
   const { Tables = [] } = await write.send(new ListTablesCommand({}));
   const own = Tables.filter(({ DatabaseName }) => DatabaseName !== 'sampleDB');
   for (const { DatabaseName, TableName } of own) {

@@ -60,7 +60,7 @@ test('Go', needs('go'), () => {
     runInstaller('go', '-C', target, 'get', GO_MODULE.replace('@', '/trino@'));
   });
   const { host } = new URL(server.url);
-  const address = `http://go@${host}?catalog=tessera&schema=plant&accessToken=${encodeURIComponent(user)}`;
+  const address = `http://${encodeURIComponent(user)}@${host}?catalog=tessera&schema=plant`;
   run('go', [
     '-C',
     directory,

@@ -3,7 +3,6 @@
  * test cannot write to their backup or use their AWS account. setup.ts makes it the environment of
  * the test itself, from which child processes inherit it.
  */
-import { readFileSync } from 'node:fs';
 import { devNull, tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 
@@ -28,8 +27,6 @@ export const MINIMAL_ENVIRONMENT = {
   no_proxy: NO_PROXY.join(),
   npm_config_offline: 'true',
   npm_config_update_notifier: 'false',
-  // Some clients have no build for a newer Python, and pyenv finds this file only in the checkout.
-  PYENV_VERSION: readFileSync(join(process.cwd(), '.python-version'), 'utf8').trim(),
   // Container images often set this, and Python would then compile its clients at every start.
   PYTHONDONTWRITEBYTECODE: '',
   // Go keeps separate builds with and without cgo, and nats-server is built without it.

@@ -136,7 +136,8 @@ test.each(cases.map((each) => [each.name, each] as const))('%s', async (_, own) 
   const found = await rowsOf(server.query, `SELECT count(*), count(x) > 0 FROM (${select})`).catch(
     (error: Error) => error.message,
   );
-  if (isException && typeof found === 'string') expect(found).toMatch(/memory/);
+  // One time series of all hosts has equal times, which may be found before its memory runs out.
+  if (isException && typeof found === 'string') expect(found).toMatch(/memory|has two values/);
   else expect(found).toEqual([[`${rows}`, 'true']]);
   expect(peakMemoryBytes(server.pid)).toBeLessThan(2 ** 30);
 });

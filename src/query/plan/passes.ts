@@ -87,9 +87,9 @@ const PERCENTILE_VALUE_BYTES = 32;
  * needs for each besides its own size. It includes the copies that finishing a group makes.
  */
 const COLLECTING: ReadonlyMap<string, number> = new Map([
-  ['approx_percentile', 128],
+  ['approx_percentile', 320],
   ['array_agg', 128],
-  ['create_time_series', 256],
+  ['create_time_series', 640],
   ['histogram', 512],
   ['kurtosis', 128],
   ['listagg', 128],

@@ -77,6 +77,8 @@ export class CommandFolder {
       TESSERA_PORT: '0',
       TESSERA_LOG_LEVEL: 'warn',
       AWS_ENDPOINT_URL: 'http://127.0.0.1:1',
+      // This stops an old client that ignores the endpoint, and would call AWS.
+      HTTPS_PROXY: 'http://127.0.0.1:1',
       AWS_ACCESS_KEY_ID: 'none',
       AWS_SECRET_ACCESS_KEY: 'none',
       AWS_PAGER: '',

@@ -47,12 +47,14 @@ export function runInstaller(program: string, ...args: readonly string[]): void 
 
 /** Returns the variables that let Python see the packages. */
 export function pythonPackages(packages: readonly string[]): NodeJS.ProcessEnv {
-  const python = execFileSync('python3', ['--version'], { encoding: 'utf8' });
+  const python = execFileSync('python3', ['-c', 'import sys; print(sys.executable)'], {
+    encoding: 'utf8',
+  }).trim();
   const directory = installed([python, ...packages], (target) => {
     const installer = installed([UV], (into) =>
       runInstaller('python3', '-m', 'pip', 'install', '--quiet', '--target', into, UV),
     );
-    const install = ['pip', 'install', '--quiet', '--python', 'python3', '--no-python-downloads'];
+    const install = ['pip', 'install', '--quiet', '--python', python, '--no-python-downloads'];
     runInstaller(join(installer, 'bin', 'uv'), ...install, '--target', target, ...packages);
   });
   return { PYTHONPATH: directory };
