@@ -2,7 +2,7 @@
  * The import dialog. It previews the first rows of the files and the mapping of each column, then
  * runs the import.
  */
-import { type Signal, useSignal } from '@preact/signals';
+import { type Signal, signal, useSignal } from '@preact/signals';
 import { useEffect, useMemo, useRef } from 'preact/hooks';
 import { quotedName } from '../../src/base/text/sql-quotes.ts';
 import {
@@ -68,19 +68,16 @@ const NAME_LENGTH_MIN = 3;
 
 export function ImportDialog({ files }: { files: readonly File[] }) {
   const dialog = useRef<HTMLDialogElement>(null);
-  const survey = useSignal<DroppedFiles | Error | undefined>(undefined);
   const layout = useSignal<SourceHints>({});
   useEffect(() => dialog.current?.showModal(), [files]);
-  useEffect(() => {
-    survey.value = undefined;
-    readFiles(files, layout.value).then(
-      (found) => {
-        survey.value = found;
-      },
-      (error) => {
-        survey.value = error;
-      },
-    );
+  // Each layout has its own result, so the form of an earlier one cannot be used by mistake.
+  const survey = useMemo(() => {
+    const result = signal<DroppedFiles | Error | undefined>(undefined);
+    const show = (found: DroppedFiles | Error) => {
+      result.value = found;
+    };
+    readFiles(files, layout.value).then(show, show);
+    return result;
   }, [files, layout.value]);
   const found = survey.value;
   return (
