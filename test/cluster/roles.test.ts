@@ -37,10 +37,9 @@ async function startCell() {
   ];
   const start = (role: string) => parts.startProcess(role, 'a', ['--role', role, ...flags]);
   const ingest = await start('ingest');
-  const [query, gateway] = await Promise.all([
-    start('query'),
-    parts.startProcess('gateway', 'a', ['--role', 'gateway']),
-  ]);
+  const query = await start('query');
+  // A gateway that does not know of a query member yet sends queries to the ingest member.
+  const gateway = await parts.startProcess('gateway', 'a', ['--role', 'gateway']);
   return { ingest, query, gateway, environment };
 }
 
