@@ -10,7 +10,8 @@
  * downsampled view, and a materialized view with stored and stale bins. One mutation has been staged
  * and committed, and a crash has interrupted the staging of another. An append-only table has the
  * records of its imports: of a file that has grown, and of one that has replaced another. There is
- * a firing alert with its history, a paused one, and a recording rule.
+ * a firing alert with its history, a paused one, and a recording rule. Two tables keep rows that a
+ * shortened retention has hidden.
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
@@ -67,6 +68,9 @@ const RULES = [
   `CREATE RECORDING RULE ${DATABASE}."x:y" EVERY 1d WITH (labels = '{"a": "b"}', query_offset = 1m)
    AS SELECT * FROM promql(${DATABASE}.fleet, 'sum(missing)')`,
 ];
+/** The retention of the first is shortened before the last snapshot, and that of the other after it. */
+const SHORTENED = [`${DATABASE}.shortened`, `${DATABASE}.shortened_later`];
+const shortening = (table) => `ALTER TABLE ${table} SET PROPERTIES retention = 30d`;
 /** The server is killed before it has saved these in a snapshot, compacted, or refreshed the view. */
 const LAST_CHANGES = [
   ...['up', '"up$markers"'].map(
@@ -76,6 +80,7 @@ const LAST_CHANGES = [
   `DELETE FROM ${DATABASE}.up WHERE host <> 'h1'`,
   `ALTER TABLE ${DATABASE}.up RENAME COLUMN host TO node`,
   `DELETE FROM ${DATABASE}.hosts WHERE note = 'ü6'`,
+  shortening(SHORTENED[1]),
 ];
 /** The table's objects take so much to describe that neither of these fits one record. */
 const STAGED_CHANGES = {
@@ -120,7 +125,8 @@ try {
   const flags = ['--clock', 'manual', '--tile-rows', '100', '--resident-tiles', '0'];
   const server = await start(flags);
   await fill(server.url);
-  await call(server.url, 'Query', { QueryString: RULES[0] });
+  for (const QueryString of [RULES[0], shortening(SHORTENED[0])])
+    await call(server.url, 'Query', { QueryString });
   await fetch(`${server.url}/clock/advance`, { method: 'POST', body: '{"by": "0s"}' });
   await server.stop();
   const staging = await start(flags);
@@ -212,6 +218,10 @@ async function fill(url) {
   run(process.execPath, [program, 'give', 'given', '123456789012', ...there]);
   const policy = ['--policy', 'AmazonTimestreamReadOnlyAccess'];
   run(process.execPath, [program, 'user', 'create', 'reader', ...policy, ...there]);
+  for (const table of SHORTENED) {
+    const QueryString = `CREATE TABLE ${table} AS SELECT ago(100d) AS time, 'a' AS host, 1 AS n`;
+    await call(url, 'Query', { QueryString });
+  }
   for (const QueryString of VIEWS) await call(url, 'Query', { QueryString });
   await fetch(`${url}/clock/advance`, { method: 'POST', body: '{"by": "50h"}' });
   await wait(5000);

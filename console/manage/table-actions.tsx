@@ -87,6 +87,9 @@ export function createTable(databases: readonly string[]): Action {
   };
 }
 
+const SHORTENED =
+  'This retention is shorter than the current one. Saving it deletes the older rows for good.';
+
 export function updateTable(table: TableFacts, kind: 'table' | 'materialized view'): Action {
   const { DatabaseName, TableName } = table;
   return {
@@ -100,6 +103,14 @@ export function updateTable(table: TableFacts, kind: 'table' | 'materialized vie
         {kind === 'table' && <LateRecords table={table} />}
       </>
     ),
+    notice(field) {
+      const before = table.RetentionProperties;
+      const hours = Number(field('hours')) + 24 * Number(field('days'));
+      const isShorter =
+        hours <
+        before.MemoryStoreRetentionPeriodInHours + 24 * before.MagneticStoreRetentionPeriodInDays;
+      return { notice: isShorter ? SHORTENED : '', isWarning: isShorter };
+    },
     input: (field) => ({
       DatabaseName,
       TableName,

@@ -157,7 +157,7 @@ export type {
   Tag,
   Tags,
 } from './tables/entries.ts';
-export { identityOf } from './tables/entries.ts';
+export { identityOf, OWN_ACCOUNT } from './tables/entries.ts';
 export { type BegunImport, decideImports } from './tables/imported-files.ts';
 export {
   type DescribedMetric,
@@ -166,6 +166,8 @@ export {
 } from './tables/metric-descriptions.ts';
 export {
   expiryGraceNanos,
+  isExpiryPaused,
+  isShorterRetention,
   memoryHorizon,
   retentionHorizon,
   retentionHorizonMs,

@@ -92,6 +92,8 @@ export interface UpdateTable extends TableName {
     'isAppendOnly' | 'futureHours' | 'seriesPerMetric' | 'seriesPerJob'
   >;
   readonly retention?: Retention;
+  /** For how long expiry deletes no rows of the table if `retention` is shorter than the current one. */
+  readonly expiryPauseMs?: number;
   readonly magneticWrites?: MagneticWrites;
   readonly partitionKey?: PartitionKeyRequest;
 }

@@ -191,6 +191,7 @@ function updatedTable(table: TableEntry, operation: TableUpdated): TableEntry {
     ...(operation.comment !== undefined && { comment: operation.comment || undefined }),
     schema: changedSchema(table.schema, operation),
     retention: operation.retention ?? table.retention,
+    ...(operation.expiryResumesMs !== undefined && { expiryResumesMs: operation.expiryResumesMs }),
     magneticWrites: operation.magneticWrites ?? table.magneticWrites,
     partitionKey: operation.partitionKey ?? table.partitionKey,
     updatedMs: operation.atMs,

@@ -114,6 +114,8 @@ export interface TableStaged extends OperationOf<'table-staged'>, Omit<TableCrea
 export interface TableUpdated extends OperationOf<'table-updated'> {
   readonly id: TableId;
   readonly retention?: Retention;
+  /** Pauses the deletion of the table's expired rows until this time. */
+  readonly expiryResumesMs?: number;
   readonly magneticWrites?: MagneticWrites;
   readonly partitionKey?: PartitionKey;
   readonly traits?: TableTraits;

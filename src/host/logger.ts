@@ -25,3 +25,9 @@ export function createLogger(options: LoggerOptions): Logger {
   const base = { pid: process.pid, ...(options.cell !== undefined && { cell: options.cell }) };
   return pino({ level: options.level, base }, destination);
 }
+
+/** Returns the logger for audit events. They have the level `info`, and are written at higher ones too. */
+export function auditLogger(logger: Logger): Logger {
+  const hidesInfo = logger.level === 'warn' || logger.level === 'error';
+  return hidesInfo ? logger.child({}, { level: 'info' }) : logger;
+}

@@ -13,14 +13,17 @@ import { FixedPages } from '../query/results/api.ts';
 /** Yields the pages of a query in an encoding. Each is computed on demand. */
 export type QueryPages = (request: PageRequest) => AsyncIterable<Uint8Array>;
 
+/** What a statement says about its change. */
+export interface ChangeResult {
+  readonly row: readonly string[];
+  readonly warning?: string | undefined;
+}
+
 export interface QueryChange {
   readonly columns: FixedResult['columns'];
   /** What the statement leaves behind if it is cancelled, as a sentence for its client. */
   readonly cancelNotice: string;
-  run(
-    pages: QueryPages,
-    signal: AbortSignal,
-  ): Promise<{ readonly row: readonly string[]; readonly warning?: string | undefined }>;
+  run(pages: QueryPages, signal: AbortSignal): Promise<ChangeResult>;
 }
 
 export class ChangePages implements PageSource {
@@ -42,8 +45,7 @@ export class ChangePages implements PageSource {
         (request) => this.#pages(request),
         this.#cancelling.signal,
       );
-      const page = await new FixedPages({ columns, rows: [row] }).page(pageRequest);
-      return warning === undefined ? page : { ...page, warning };
+      return await new FixedPages({ columns, rows: [row], warning }).page(pageRequest);
     } catch (error) {
       if (error instanceof RunFailure || error instanceof ServiceError) throw error;
       throw new RunFailure('internal', String((error as Error).stack ?? error));

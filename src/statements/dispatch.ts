@@ -29,10 +29,11 @@ import type { PageSource } from '../query/results/api.ts';
 import { FetchedPages, FixedPages, UNLOAD_COLUMNS } from '../query/results/api.ts';
 import type { BucketsOf } from '../substrate/buckets/api.ts';
 import type { Committed } from '../transactions/api.ts';
-import { ChangePages, type QueryChange } from './change-pages.ts';
+import { ChangePages, type ChangeResult, type QueryChange } from './change-pages.ts';
 import { planAlteration, runAlteration } from './ddl/alterations.ts';
 import { runDefinition } from './ddl/definitions.ts';
 import { planRuleChange, runRuleChange } from './ddl/rule-changes.ts';
+import { retentionWarning } from './ddl/shortened-retention.ts';
 import { type PreparedInsert, runInsert, warningOn } from './insert/run-insert.ts';
 import { runMerge } from './insert/run-merge.ts';
 import { runMutation, runWithSubqueries } from './mutate/run-mutation.ts';
@@ -161,16 +162,17 @@ function other(
       const mutation = planWithCompanions(change, lookup, context);
       const changes = changesOf(deps, run);
       const columns = mutationColumns(change);
-      const rowOf = async (signal: AbortSignal) =>
-        resultRow(columns, await runMutation(mutation, { ...run, signal }, changes));
-      return { ...command(columns, rowOf), writesRows: true };
+      const execute = async (signal: AbortSignal) => ({
+        row: resultRow(columns, await runMutation(mutation, { ...run, signal }, changes)),
+      });
+      return { ...command(columns, execute), writesRows: true };
     }
     case 'alter-table': {
       const request = planAlteration(statement, lookup);
       const changes = changesOf(deps, run);
       return command(ALTER_COLUMNS, async (signal) => {
         await runAlteration(request, { ...run, signal }, changes);
-        return ['true'];
+        return { row: ['true'], warning: retentionWarning(lookup.entry(request), changes) };
       });
     }
     case 'definition': {
@@ -178,15 +180,17 @@ function other(
       const changes = changesOf(deps, run);
       return command(definitionColumns(definition), async (signal) => {
         await runDefinition(definition, { ...run, signal }, changes);
-        return ['true', noteOn(definition) ?? []].flat();
+        const before = 'table' in definition ? lookup.entry(definition.table) : undefined;
+        const row = ['true', noteOn(definition) ?? []].flat();
+        return { row, warning: retentionWarning(before, changes) };
       });
     }
     case 'rule-change': {
       const columns = planRuleChange(statement);
       const changes = changesOf(deps, run);
-      return command(columns, (signal) =>
-        runRuleChange(statement.change, { ...run, signal }, changes),
-      );
+      return command(columns, async (signal) => ({
+        row: await runRuleChange(statement.change, { ...run, signal }, changes),
+      }));
     }
     default:
       return { result: shownRows(statement, lookup, deps.engine.options.memory) };
@@ -196,11 +200,12 @@ function other(
 /** A command returns one row, which says what it has done. */
 function command(
   columns: FixedResult['columns'],
-  rowOf: (signal: AbortSignal) => Promise<readonly string[]>,
+  execute: (signal: AbortSignal) => Promise<ChangeResult>,
 ): RunningStatement {
-  const source = new FetchedPages(
-    async (signal) => new FixedPages({ columns, rows: [await rowOf(signal)] }),
-  );
+  const source = new FetchedPages(async (signal) => {
+    const { row, warning } = await execute(signal);
+    return new FixedPages({ columns, rows: [row], warning });
+  });
   return { columns, source, isChange: true, writesRows: false };
 }
 

@@ -37,8 +37,8 @@ export interface ChangeDeps {
   readonly bulkLoads: BulkLoads;
   /** The region of the KMS key ARN of a new database. */
   readonly region: string;
-  /** Whether deleted and replaced rows are kept for a while. */
-  readonly keepsDeleted: boolean;
+  /** For how long deleted and replaced rows can be restored. */
+  readonly keepDeletedMs: number;
   /** Returns the names of the destinations to which an account may send alerts. */
   readonly destinationsOf: (accountId: string) => readonly string[];
   /** The bytes by which the memory store exceeds the share that loads may fill. */

@@ -219,6 +219,7 @@ describe('the console', () => {
     const row = page.getByRole('row').filter({ hasText: 'tanks' });
     await row.getByRole('button', { name: 'Retention' }).click();
     await page.getByLabel('Hours in the memory store').fill('3');
+    await page.getByText('Saving it deletes the older rows for good').waitFor();
     await page.getByRole('button', { name: 'Save' }).click();
     await row.getByText('3 h').waitFor();
     const { Table } = await server().write.send(new DescribeTableCommand(names));

@@ -664,7 +664,7 @@ export class Database {
     const transactions = newTransactions(this.transactionDeps);
     const settings = {
       region: 'us-east-1',
-      keepsDeleted: true,
+      keepDeletedMs: 86_400_000,
       excessBytes: () => 0,
       destinationsOf: () => [],
     };

@@ -72,7 +72,10 @@ function newSettings(changed: TableEntry | undefined, { after, atMs }: Change): 
   const state = after();
   const owner = changed && isDownsampled(changed) ? sourceOf(state, changed) : changed;
   if (owner === undefined || findTable(state, nameOf(owner))?.id !== owner.id) return undefined;
-  return decideUpdateTable(state, { ...markerName(owner), ...markerSettings(state, owner) }, atMs);
+  // The markers stay restorable for as long as the rows or bins that they belong to.
+  const expiryPauseMs = (changed?.expiryResumesMs ?? atMs) - atMs;
+  const settings = { ...markerSettings(state, owner), expiryPauseMs };
+  return decideUpdateTable(state, { ...markerName(owner), ...settings }, atMs);
 }
 
 function nameOf({ database, name }: TableEntry) {

@@ -89,6 +89,8 @@ const FEATURES = {
   'import-records': { format: 12, refusal: `Imports are recorded ${UNRESTRICTED}` },
   /** Tiles that were divided in space for their rate of writes are followed by one again. */
   'ended-stripes': { format: 12, awaitsAllMembers: true },
+  /** A shortened retention deletes no rows for a while. An older member would delete them at once. */
+  'paused-expiry': { format: 12 },
   rules: { format: 12, refusal: `Alerts and recording rules can be created ${UNRESTRICTED}` },
 } as const satisfies Record<string, Requirement>;
 

@@ -89,7 +89,7 @@ export function decideUpdateTable(
   return {
     kind: 'table-updated',
     id: table.id,
-    ...(retention && retentionChange(table, retention, atMs)),
+    ...(retention && retentionChange(table, { ...request, retention }, atMs)),
     ...(magneticWrites && { magneticWrites }),
     ...(partitionKey && { partitionKey }),
     ...kindChange,

@@ -81,6 +81,11 @@ export interface TableEntry {
   readonly name: string;
   readonly database: string;
   readonly retention: Retention;
+  /**
+   * Present if a statement has shortened the retention. Expiry deletes no row of the table before
+   * this time, so that a mistake can be corrected by lengthening the retention again.
+   */
+  readonly expiryResumesMs?: number;
   readonly magneticWrites: MagneticWrites;
   readonly partitionKey: PartitionKey;
   readonly createdMs: number;

@@ -1,5 +1,5 @@
 /** Converts a table's retention periods to the times at which its rows move and expire. */
-import type { Retention } from './entries.ts';
+import type { Retention, TableEntry } from './entries.ts';
 
 const HOUR_NANOS = 3_600_000_000_000n;
 
@@ -23,4 +23,13 @@ export function expiryGraceNanos({ memoryHours, magneticDays }: Retention): bigi
 
 export function retentionHorizonMs(retention: Retention, nowMs: number): number {
   return Math.floor(nowMs) + Number(retentionHorizon(retention, 0n) / 1_000_000n);
+}
+
+export function isShorterRetention(retention: Retention, than: Retention): boolean {
+  return retentionHorizon(retention, 0n) > retentionHorizon(than, 0n);
+}
+
+/** Whether the table's expired rows must stay, because its retention was shortened a short while ago. */
+export function isExpiryPaused({ expiryResumesMs }: TableEntry, nowMs: number): boolean {
+  return expiryResumesMs !== undefined && nowMs < expiryResumesMs;
 }

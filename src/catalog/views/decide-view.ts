@@ -116,7 +116,7 @@ function replaced(
   const { retention = DEFAULT_RETENTION } = materialized;
   const { id, view: before, materialization: bins } = existing;
   assert(before !== undefined && bins !== undefined, 'a materialized view');
-  const kept = retentionChange(existing, retention, atMs);
+  const kept = retentionChange(existing, { ...materialized, retention }, atMs);
   const operation = {
     kind: 'table-updated',
     id,

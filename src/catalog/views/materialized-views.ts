@@ -27,7 +27,7 @@ import {
 } from '../../tiles/api.ts';
 import type { CatalogState } from '../catalog-state.ts';
 import type { Retention, TableEntry } from '../tables/entries.ts';
-import { retentionHorizonMs } from '../tables/retention.ts';
+import { isExpiryPaused, isShorterRetention, retentionHorizonMs } from '../tables/retention.ts';
 import type { Materialization } from './view.ts';
 import { binsAround, longestBinMs, type ViewBins } from './view-bins.ts';
 
@@ -182,17 +182,17 @@ export function computedBins(state: State, table: TableEntry): readonly MsRange[
  */
 export function backfilledBins(
   state: State,
-  { materialization: view, retention }: MaterializedView,
+  entry: MaterializedView,
   nowMs: number,
   known?: KnownHotRows,
 ): readonly MsRange[] {
+  const { materialization: view, retention } = entry;
   const source = state.tables.get(view.source);
   if (source === undefined || !view.isDownsampled) return [];
   const unsealed = hotRanges(state, source, known).map((range) => binsAround(range, view));
-  return without(
-    [...(view.ignored ?? []), ...intersectionOf(unsealed, finalBins(view))],
-    binsAround([-Infinity, retentionHorizonMs(retention, nowMs)], view),
-  );
+  const bins = [...(view.ignored ?? []), ...intersectionOf(unsealed, finalBins(view))];
+  if (isExpiryPaused(entry, nowMs)) return bins;
+  return without(bins, binsAround([-Infinity, retentionHorizonMs(retention, nowMs)], view));
 }
 
 /** Cached by a table's tree of tiles, which is immutable. */
@@ -232,17 +232,26 @@ export function storedRetention(state: Pick<State, 'tables'>, table: TableEntry)
   return { ...retention, magneticDays: retention.magneticDays + days };
 }
 
-/** With a longer retention, a materialized view gets back the bins whose source rows remain. */
+/**
+ * Returns the fields of an update that gives a table or a view another retention. A shorter one
+ * pauses expiry if that is requested. With a longer one, a materialized view gets back the bins
+ * whose source rows remain.
+ */
 export function retentionChange(
-  { materialization, expired = [] }: TableEntry,
-  retention: Retention,
+  { retention: before, materialization, expired = [] }: TableEntry,
+  {
+    retention,
+    expiryPauseMs = 0,
+  }: { readonly retention: Retention; readonly expiryPauseMs?: number },
   atMs: number,
 ) {
-  if (materialization === undefined) return { retention };
+  const pausesExpiry = expiryPauseMs > 0 && isShorterRetention(retention, before);
+  const change = { retention, ...(pausesExpiry && { expiryResumesMs: atMs + expiryPauseMs }) };
+  if (materialization === undefined) return change;
   const bins = (range: MsRange) => binsAround(range, materialization);
   const hidden = bins([-Infinity, retentionHorizonMs(retention, atMs)]);
   return {
-    retention,
+    ...change,
     revived: withoutAll(expired.map(bins), [hidden, ...finalBins(materialization)]),
   };
 }

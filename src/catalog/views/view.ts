@@ -149,6 +149,8 @@ export interface CreateView extends ViewDefinition {
     readonly extends?: string;
     readonly source: { readonly database: string; readonly table: string };
     readonly retention?: { readonly memoryHours: number; readonly magneticDays: number };
+    /** For how long expiry deletes no bins of a replaced view, if its retention gets shorter. */
+    readonly expiryPauseMs?: number;
   };
 }
 

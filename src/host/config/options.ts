@@ -112,7 +112,7 @@ export const OPTIONS = [
     type: 'choice',
     choices: ['debug', 'info', 'warn', 'error', 'silent'],
     default: 'info',
-    description: 'minimum log level',
+    description: 'minimum log level; audit events are logged at every level but silent',
   },
   {
     name: 'log-format',
@@ -246,7 +246,9 @@ export const OPTIONS = [
     min: 0,
     max: 8760,
     default: 24,
-    description: 'hours for which UNDELETE can restore deleted rows and tables',
+    description:
+      'hours for which UNDELETE can restore deleted rows and tables, and for which a retention ' +
+      'that SQL has shortened deletes no rows',
   },
   {
     name: 'request-threads',

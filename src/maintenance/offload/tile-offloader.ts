@@ -30,6 +30,7 @@ import {
   expiryGraceNanos,
   hasStagedChanges,
   isDormant,
+  isExpiryPaused,
   offloadOperation,
   readSetOf,
   retentionHorizon,
@@ -306,6 +307,7 @@ export class TileOffloader {
     let [waiting, count] = [0, 0];
     for (const table of tables.values()) {
       if (++count % TABLES_PER_STEP === 0) yield;
+      if (isExpiryPaused(table, nowMs)) continue;
       const timeHi = this.#horizonOf(table);
       const old = tiles.entries(table.id, { timeHi });
       // These tiles may stay for years, and must not hold up the expiry of others.

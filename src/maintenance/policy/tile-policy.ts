@@ -87,6 +87,8 @@ export interface Times {
 }
 
 export interface TileFacts extends Times, WindowFacts, StripeFacts {
+  /** Present while no expired row may be deleted. It is the trusted time at which that ends. */
+  readonly expiryResumes?: bigint | undefined;
   /** Present if the table has materialized views. `declared` is its retention without them. */
   readonly views?:
     | { readonly declared: Retention; needs(tile: Tile, times: MsRange): boolean }
@@ -139,12 +141,13 @@ export function nextTileTask(tile: Tile, facts: TileFacts): TileTask | undefined
   const { rectangle, objects, frozen } = tile;
   const { memory, kept } = horizons(facts);
   const isEmpty = generationsOf(tile).length === 0 && storedIn(tile).length === 0;
-  if (rectangle.timeHi <= kept && !isEmpty && !facts.views?.needs(tile, timesOf(tile)))
+  const mayExpire = facts.expiryResumes === undefined && !isEmpty;
+  if (mayExpire && rectangle.timeHi <= kept && !facts.views?.needs(tile, timesOf(tile)))
     return { kind: 'expire' };
   const expired = expiredDeletions(tile, facts);
   if (expired.length > 0) return { kind: 'forget', keys: expired.slice(0, RECORD_ITEMS_MAX) };
   if (frozen.length > 0) return { kind: 'seal', why: 'frozen' };
-  const overdue = overdueTask(tile, facts);
+  const overdue = mayExpire ? overdueTask(tile, facts) : undefined;
   if (overdue !== undefined) return overdue;
   const { active } = tile;
   if (active !== undefined) {
@@ -209,6 +212,7 @@ export function deadlinesOf(tile: Tile, facts: TileFacts): TileDeadlines {
   const deletion = earliest([
     ...deleted.map(({ atMs }) => nanosOf(atMs + settings.keepDeletedMs)),
     ...oldest.map((time) => time + overdueAge).filter((time) => time > facts.expiryNow),
+    ...(facts.expiryResumes === undefined ? [] : [facts.expiryResumes]),
   ]);
   const window =
     facts.windows && earliest(windowDeadlines(tile, facts.neighbourOf(tile.id), facts));

@@ -19,6 +19,7 @@ import {
   type Catalog,
   type CatalogChange,
   isDormant,
+  isExpiryPaused,
   isNeededByView,
   sourceIdOf,
   storedRetention,
@@ -39,7 +40,7 @@ import {
   type Times,
 } from '../policy/tile-policy.ts';
 import type { TileSettings } from '../policy/tile-settings.ts';
-import { dueMsOf } from '../policy/tile-times.ts';
+import { dueMsOf, nanosOf } from '../policy/tile-times.ts';
 import { retilingDelayOf } from '../policy/windows.ts';
 import { knownHotRows } from './known-hot-rows.ts';
 import { TaskQueue } from './task-queue.ts';
@@ -341,6 +342,9 @@ export class DueTiles {
       now,
       expiryNow,
       retention: storedRetention(catalog.state, table),
+      expiryResumes: isExpiryPaused(table, floorMs(expiryNow))
+        ? nanosOf(table.expiryResumesMs!)
+        : undefined,
       views:
         allViewsOf(catalog.state, table).length === 0
           ? undefined

@@ -9,6 +9,7 @@ import {
   type Catalog,
   type CatalogState,
   feedsViews,
+  isExpiryPaused,
   isNeededByView,
   type ReadSet,
   readSetOf,
@@ -106,7 +107,7 @@ export class TileCommits {
     const horizonMs = retentionHorizonMs(storedRetention(state, table), nowMs);
     const mustStay = (range: MsRange) =>
       range[1] > horizonMs + 1 || isNeededByView(state, table, range, nowMs, known);
-    if (exact.some(mustStay)) return undefined;
+    if (isExpiryPaused(table, nowMs) || exact.some(mustStay)) return undefined;
     return {
       ...record,
       expired: unionOf(exact, RECORD_ITEMS_MAX),

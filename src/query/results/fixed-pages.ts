@@ -9,6 +9,7 @@ export type FixedValue = string | null | readonly (readonly string[])[];
 export interface FixedResult {
   readonly columns: readonly ResultColumn[];
   readonly rows: readonly (readonly FixedValue[])[];
+  readonly warning?: string | undefined;
 }
 
 /** Returns columns of simple types, by their names. */
@@ -26,9 +27,11 @@ export class FixedPages implements PageSource {
   readonly isImmediate = true;
   readonly #rows: FixedResult['rows'];
   readonly #types: readonly SqlType[];
+  readonly #warning: string | undefined;
   #next = 0;
 
-  constructor({ columns, rows }: FixedResult) {
+  constructor({ columns, rows, warning }: FixedResult) {
+    this.#warning = warning;
     this.#rows = rows;
     this.#types = columns.map(({ type }) => type);
   }
@@ -42,6 +45,7 @@ export class FixedPages implements PageSource {
       rowCount,
       last: this.#next === this.#rows.length,
       progress: this.#rows.length === 0 ? 1 : this.#next / this.#rows.length,
+      ...(this.#warning !== undefined && { warning: this.#warning }),
     });
   }
 

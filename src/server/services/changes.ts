@@ -4,6 +4,7 @@ import { AuditLog } from '../../access/api.ts';
 import type { CreatorOf } from '../../base/caller.ts';
 import { BATCH_LOAD_MEMORY_SHARE } from '../../base/limits/batch-load.ts';
 import { destinationsFor } from '../../host/config/notification-config.ts';
+import { auditLogger } from '../../host/logger.ts';
 import type { QueryEngine } from '../../query/execute/api.ts';
 import type { ChangeDeps } from '../../statements/api.ts';
 import { shardOf } from '../../tiles/api.ts';
@@ -28,7 +29,7 @@ export function newChanges(
     clock,
     engine,
     timers: platform.timers,
-    keepsDeleted: config.keepDeletedMs > 0,
+    keepDeletedMs: config.keepDeletedMs,
   };
   const transactions = new Transactions({
     ...stores,
@@ -40,8 +41,8 @@ export function newChanges(
     registry,
     random: platform.random,
     scheduler: tileScheduler,
-    keepDeletedMs: config.keepDeletedMs,
-    auditLog: new AuditLog({ ...context, clock: platform.clock }),
+    keepsDeleted: config.keepDeletedMs > 0,
+    auditLog: new AuditLog({ clock: platform.clock, logger: auditLogger(logger) }),
     reached: crashingAt(context),
     member: rows.name,
     runningMembers: rows.peers && (() => runningMembers(rows)),

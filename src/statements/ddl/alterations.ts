@@ -19,6 +19,7 @@ import { CHANGE_ACTIONS } from '../../query/execute/api.ts';
 import { type CatalogLookup, isExtensionOf } from '../../query/resolve/api.ts';
 import type { ChangeDeps, StatementRun } from '../sent-statement.ts';
 import { inTransaction } from '../sent-statement.ts';
+import { expiryPauseMs } from './shortened-retention.ts';
 
 const OPERATIONS: Partial<Record<AlterTable['change']['kind'], string>> = {
   'drop-column': CHANGE_ACTIONS.delete,
@@ -45,7 +46,8 @@ export async function runAlteration(
   const account = catalog.forAccount(run.request.caller.accountId);
   await inTransaction(deps, run, { operations, resource: tableResource(request) }, (own) => {
     catalog.compatibility.require(featureOf(request));
-    return own.alter(() => account.alterTable(request, rejectIfJobsBreak(request)));
+    const paused = withExpiryPause(request, deps);
+    return own.alter(() => account.alterTable(paused, rejectIfJobsBreak(request)));
   });
 }
 
@@ -55,6 +57,14 @@ function asExtension(change: AlterTable['change'], existing: TableEntry | undefi
   if (change.kind !== 'create-view' || !change.materialized || !before) return change;
   if (change.materialized.isDownsampled || !isExtensionOf(change.sql, before)) return change;
   return { ...change, materialized: { ...change.materialized, extends: before } };
+}
+
+/** Replacing a materialized view can shorten its retention. */
+function withExpiryPause(request: AlterTable, deps: ChangeDeps): AlterTable {
+  const { change } = request;
+  if (change.kind !== 'create-view' || !change.materialized) return request;
+  const materialized = { ...change.materialized, expiryPauseMs: expiryPauseMs(deps) };
+  return { ...request, change: { ...change, materialized } };
 }
 
 function featureOf({ change }: AlterTable): Feature {

@@ -24,6 +24,7 @@ import { type Definition, type NewTable, retentionOf } from '../../query/analyse
 import type { ChangeDeps, StatementRun } from '../sent-statement.ts';
 import { inTransaction } from '../sent-statement.ts';
 import { checkedAdditions, definitionOf, schemaError } from './declared-columns.ts';
+import { expiryPauseMs } from './shortened-retention.ts';
 
 const OPERATIONS: Readonly<Record<Definition['kind'], string>> = {
   'create-database': 'CreateDatabase',
@@ -140,7 +141,10 @@ export class Definitions {
     return this.#account.updateTable({
       ...name,
       ...(Object.keys(traits).length > 0 && { traits }),
-      ...(hasRetention && { retention: retentionOf(properties, retention) }),
+      ...(hasRetention && {
+        retention: retentionOf(properties, retention),
+        expiryPauseMs: expiryPauseMs(this.#deps),
+      }),
       ...(enabled !== undefined && { magneticWrites: { ...magneticWrites, enabled } }),
       ...(isRequired !== undefined &&
         key.kind === 'dimension' && { partitionKey: dimensionKey(key.name, isRequired) }),

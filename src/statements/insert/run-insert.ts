@@ -59,12 +59,12 @@ export async function runInsert(
 export function appendToTable(
   { insertion, lookup, readAt }: PreparedInsert,
   transaction: Transaction,
-  { catalog, keepsDeleted }: ChangeDeps,
+  { catalog, keepDeletedMs }: ChangeDeps,
 ): Promise<AppendedRows> {
   const { onConflict, readsStored, merge } = insertion;
   const isUpsert = onConflict === 'replace';
   if (onConflict !== undefined) catalog.compatibility.require('upserts');
-  if (isUpsert && !keepsDeleted) {
+  if (isUpsert && keepDeletedMs === 0) {
     const what = merge ? 'WHEN MATCHED' : 'ON CONFLICT DO UPDATE';
     throw validation(`${what} needs --keep-deleted above 0, for a rollback.`);
   }

@@ -17,6 +17,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { stagedObjects } from '../../../src/catalog/api.ts';
 import { StoredDirectory } from '../../../src/cli/inspect/stored-directory.ts';
 import { createProgram } from '../../../src/cli/program.ts';
+import { startClockedServer } from '../../support/servers/clocked-server.ts';
 import {
   makeDataDir,
   runCommand,
@@ -148,6 +149,26 @@ test('inspect counts the objects that a crashed mutation has staged as live', as
     .map((line) => JSON.parse(line));
   const live = lines.filter((line) => line.state === 'live').map(({ key }) => key);
   expect([code, live]).toEqual([0, expect.arrayContaining(staged.map(({ key }) => key))]);
+});
+
+test('rows that a shortened retention has hidden come back after an upgrade', async () => {
+  const dataDir = await makeDataDir();
+  const archive = join(RELEASED, 'paused-expiry', 'data.tar.gz');
+  await promisify(execFile)('tar', ['-xzf', archive, '-C', dataDir]);
+  const { state } = await (await StoredDirectory.open(dataDir)).catalog();
+  const paused = [...state.tables.values()].filter((table) => table.expiryResumesMs !== undefined);
+  expect(paused.map(({ name }) => name).sort()).toEqual(['shortened', 'shortened_later']);
+  const startMs = Math.min(...paused.map((table) => table.expiryResumesMs!)) - 3_600_000;
+  const clocked = await startClockedServer({ dataDir, args: ['--clock-start', `${startMs}`] });
+  onTestFinished(async () => {
+    await clocked.server.kill();
+    await rm(dataDir, { recursive: true, force: true });
+  });
+  await clocked.advance('30m');
+  for (const { name } of paused) {
+    await clocked.rows(`ALTER TABLE released.${name} SET PROPERTIES retention = 300d`);
+    expect(await clocked.rows(`SELECT count(*) FROM released.${name}`)).toEqual([['1']]);
+  }
 });
 
 /** Each of thousands of flags asks for the help of its command. */

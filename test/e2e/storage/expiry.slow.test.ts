@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type ClockedServer, startClockedServer } from '../../support/servers/clocked-server.ts';
 import { runCommand } from '../../support/servers/tessera.ts';
+import { warningOf } from '../../support/sql/warning.ts';
 
 let clocked: ClockedServer;
 beforeAll(async () => {
@@ -52,6 +53,49 @@ test('deleted rows do not come back with a longer retention', async () => {
   expect(await one('DELETE FROM labs.hidden WHERE true')).toBe('9');
   await keep('hidden', '10d');
   expect(await one('SELECT count(*) FROM labs.hidden')).toBe('0');
+});
+
+test('a statement that shortens the retention by mistake can be taken back for a day', async () => {
+  const count = (table: string) => one(`SELECT count(*) FROM labs.${table}`);
+  const tables = ['mistaken', '"mistaken$markers"'];
+  for (const table of tables) {
+    await create(table, '300d');
+    await fill(table, 1, 200);
+  }
+  await pass('1h');
+  const shorten = 'ALTER TABLE labs.mistaken SET PROPERTIES retention = 30d';
+  expect(await warningOf(clocked.server, shorten)).toMatch(
+    /^Rows from before .* UTC are hidden now\. A longer retention brings them back until .* UTC/,
+  );
+  expect(await count('mistaken')).toBe('30');
+  await pass('23h');
+  const lengthen = 'ALTER TABLE labs.mistaken SET PROPERTIES retention = 300d';
+  expect(await warningOf(clocked.server, lengthen)).toBeUndefined();
+  for (const table of tables) expect(await count(table)).toBe('200');
+
+  await one(shorten);
+  await pass('1d');
+  await one(lengthen);
+  for (const table of tables) expect(Number(await count(table))).toBeLessThanOrEqual(30);
+});
+
+test('replacing a view with a shorter retention can be taken back too', async () => {
+  const replace = (retention: string) =>
+    warningOf(
+      clocked.server,
+      `CREATE OR REPLACE MATERIALIZED VIEW labs.replaced_days WITH (retention = ${retention}) AS
+       SELECT bin(time, 1d) AS time, sum(v) AS total FROM labs.replaced GROUP BY 1`,
+    );
+  await create('replaced', '30d');
+  await replace('1000d');
+  await fill('replaced', 1, 20);
+  await pass('60d');
+  expect(await one('SELECT count(*) FROM labs.replaced')).toBe('0');
+  expect(await replace('10d')).toMatch(/are hidden now/);
+  await pass('12h');
+  expect(await one('SELECT count(*) FROM labs.replaced_days')).toBe('0');
+  await replace('1000d');
+  expect(await one('SELECT sum(total) FROM labs.replaced_days')).toBe('20');
 });
 
 test('a correction of the source and of the final bins reaches every bin once', async () => {

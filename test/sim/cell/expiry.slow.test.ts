@@ -4,6 +4,7 @@ import { testSeed } from '../../support/test-seed.ts';
 import { scriptedCell } from './scripted-cell.ts';
 
 const DAYS = 40;
+const DAY_MS = 86_400_000;
 
 test(`every bin is corrected once (seed ${testSeed})`, async () => {
   const { random, time, run, one, pauseOne } = await scriptedCell();
@@ -22,16 +23,27 @@ test(`every bin is corrected once (seed ${testSeed})`, async () => {
       expect(finalBefore === undefined).toBe(round === 0);
       await run('UPDATE sim.raw SET v = v + 1 WHERE true');
       if (round > 0) await run(`UPDATE sim.days SET v = v + 1 WHERE time < '${finalBefore}'`);
+      const failOver = async () => {
+        await time.sleep(random.integer(1500));
+        pauseOne(5000);
+        for (let second = 0; second < 20; second += 2) {
+          expect(await one('SELECT sum(v) FROM sim.days')).toBe(`${DAYS * (round + 2)}`);
+          await time.sleep(2000);
+        }
+      };
+      // A retention that was shortened too far loses no row on any member for a day.
+      await keep(100);
+      const stored = await one('SELECT count(*) FROM sim.raw');
+      await keep(1);
+      await failOver();
+      await keep(100);
+      expect(await one('SELECT count(*) FROM sim.raw')).toBe(stored);
       await keep(days);
-      await time.sleep(random.integer(1500));
-      pauseOne(5000);
-      for (let second = 0; second < 20; second += 2) {
-        expect(await one('SELECT sum(v) FROM sim.days')).toBe(`${DAYS * (round + 2)}`);
-        await time.sleep(2000);
-      }
+      time.leaptMs += DAY_MS;
+      await failOver();
     }
     await keep(100);
     return Number(await one('SELECT count(*) FROM sim.raw'));
   };
-  expect(await time.until(scenario(), 600_000)).toBe(12);
+  expect(await time.until(scenario(), 600_000)).toBe(9);
 });
