@@ -16,7 +16,10 @@ export const METRIC_MODULES = [
   {
     module: 'access/metrics',
     title: 'Access',
-    make: (m, registry) => m.refusalCounter(registry),
+    make: (m, registry) => {
+      m.refusalCounter(registry);
+      m.unusableKeysGauge(registry, () => 0);
+    },
   },
   {
     module: 'api/common/metrics',
@@ -70,10 +73,12 @@ export const METRIC_MODULES = [
   },
   {
     module: 'jobs/metrics',
-    title: 'Scheduled queries and batch loads',
+    title: 'Scheduled queries, alerts and batch loads',
     make: (m, registry) => {
       m.scheduledRunCounter(registry);
       m.scheduleBacklogGauges(registry, () => ({ queries: 0, waitedMs: 0 }));
+      m.partialBinsGauge(registry, () => []);
+      m.ruleMetrics(registry, () => ({}));
       m.batchLoadCounter(registry);
       m.notificationCounter(registry);
     },
@@ -105,6 +110,7 @@ export const METRIC_MODULES = [
       m.clusterMetrics(registry, () => ({}));
       m.cellMetrics(registry, {});
       m.compatibilityGauge(registry);
+      m.acceptsLossGauge(registry);
       m.tableMetrics(registry, {});
     },
   },

@@ -5,7 +5,7 @@ export { AuditLog } from './audit-log.ts';
 export { accountOwner, Callers, type SigningKey } from './callers.ts';
 export { IamError } from './iam-error.ts';
 export { type Claim, KeyGuard } from './key-guard.ts';
-export { refusalCounter } from './metrics.ts';
+export { refusalCounter, unusableKeysGauge } from './metrics.ts';
 export type { CallerOf } from './origin.ts';
 export { MalformedPolicy } from './policy/malformed-policy.ts';
 export { MANAGED_POLICIES } from './policy/managed-policies.ts';

@@ -82,6 +82,19 @@ describe('users', () => {
     expect(later.warnings).toMatchObject([{ user: 'ann', accessKeyId, sealedBy: ['FIRST'] }]);
     const [key] = later.users.user(account, 'ann').keys;
     expect(key && later.users.isUsable(key)).toBe(false);
+    expect(later.callers.unusableKeys()).toMatchObject([{ key: { id: accessKeyId } }]);
+  });
+
+  test('work again after one start with a key that was replaced too early', async () => {
+    const world = await newCatalog();
+    const { users } = await opened(world, [first]);
+    await users.create(account, { name: 'ann', path: '/', tags: [] });
+    const { accessKeyId, secretAccessKey } = await users.createKey(account, 'ann');
+    await opened(world, [second]);
+    await opened(world, [first, second]);
+    const { callers } = await opened(world, [second]);
+    expect(callers.secretOf?.(accessKeyId)).toBe(secretAccessKey);
+    expect(callers.unusableKeys()).toEqual([]);
   });
 
   describe('whose policies ask for tags', () => {

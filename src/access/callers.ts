@@ -114,17 +114,21 @@ export class Callers {
     const untilKnown = () => shared.pass();
     const users = new Users({ catalog, box: this.#box, clock: systemClock, untilKnown });
     await users.sealAgain();
-    for (const { key, user, secret } of this.#users().values()) {
-      if (secret !== undefined) continue;
+    for (const { key, user } of this.unusableKeys()) {
       this.#options.logger?.warn(
         { user: user.name, accessKeyId: key.id, sealedBy: key.secrets.map(({ by }) => by) },
-        "a user's key is unusable: the access keys that could decrypt its secret were removed",
+        "a user's key is unusable: the access keys that could decrypt its secret were removed; put one of sealedBy back for one start, or rotate the key",
       );
     }
     for (const found of foreignRestrictionsIn(catalog))
       this.#options.logger?.warn(found, 'a policy has a restriction that never applies');
     this.#userManager = users;
     this.#policies = new SharedPolicies({ catalog, clock: systemClock, untilKnown });
+  }
+
+  /** Returns the active keys of users whose secrets none of the server's keys can decrypt. */
+  unusableKeys(): readonly { readonly user: UserEntry; readonly key: UserKey }[] {
+    return [...this.#users().values()].filter(({ secret }) => secret === undefined);
   }
 
   /** Manages users; undefined until the catalog is open. */

@@ -1,5 +1,5 @@
 /** Authentication metrics. */
-import { Counter } from 'prom-client';
+import { Counter, Gauge } from 'prom-client';
 import type { Registry } from '../host/metrics/metrics.ts';
 
 export type RefusalCounter = Counter<'by'>;
@@ -12,5 +12,16 @@ export function refusalCounter(registry: Registry): RefusalCounter {
       'or rate (throttled without verification after too many failures)',
     labelNames: ['by'],
     registers: [registry],
+  });
+}
+
+export function unusableKeysGauge(registry: Registry, count: () => number): void {
+  new Gauge({
+    name: 'tessera_access_user_keys_unusable',
+    help: "Active keys of users whose secrets none of the server's access keys can decrypt",
+    registers: [registry],
+    collect() {
+      this.set(count());
+    },
   });
 }

@@ -35,6 +35,21 @@ export function scheduleBacklogGauges(registry: Registry, backlog: ScheduleBackl
   });
 }
 
+const NAMED_QUERIES_MAX = 20;
+
+export function partialBinsGauge(registry: Registry, queryIds: () => readonly string[]): void {
+  new Gauge({
+    name: 'tessera_scheduled_queries_partial_bins',
+    help: `1 for each enabled scheduled query that has stored a time bin of which it read only a part; for at most ${NAMED_QUERIES_MAX} queries`,
+    labelNames: ['query'],
+    registers: [registry],
+    collect() {
+      this.reset();
+      for (const query of queryIds().slice(0, NAMED_QUERIES_MAX)) this.set({ query }, 1);
+    },
+  });
+}
+
 export type NotificationCounter = Counter<'receiver' | 'outcome'>;
 
 export function notificationCounter(registry: Registry): NotificationCounter {

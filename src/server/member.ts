@@ -11,7 +11,7 @@
  * calls reach the machine only through Storage and Platform.
  */
 
-import type { AuditLog, Callers } from '../access/api.ts';
+import { type AuditLog, type Callers, unusableKeysGauge } from '../access/api.ts';
 import type { TableSnapshots } from '../api/api.ts';
 import {
   cellRoute,
@@ -51,6 +51,7 @@ import { watchDisk } from './services/query-workers.ts';
 import { newQueryEngine, openReading } from './services/reading.ts';
 import { newTableSnapshots } from './services/tables.ts';
 import { openWriting, type Writing } from './services/writing.ts';
+import { warnAboutSettings } from './setting-warnings.ts';
 import { startMarking } from './storage/compatibility.ts';
 import type { SharedRowsOptions } from './storage/rows.ts';
 import type { Storage } from './storage/storage.ts';
@@ -164,6 +165,8 @@ export async function startMember<L extends Listener>(
   const keys = credentials.keys.filter((key) => serves(key.accessKeyId));
   await catalog.migrateSharedDatabases(keys.map((key) => callers.accountOf(key.accessKeyId)));
   await callers.open(catalog, rows.catalogBarrier);
+  unusableKeysGauge(context.registry, () => callers.unusableKeys().length);
+  warnAboutSettings(context, catalog);
 
   const supervisor = new Supervisor(logger, platform.timers);
   supervisor.add('resources', 'storage', { stop: () => storage.release() });

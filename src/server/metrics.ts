@@ -331,3 +331,11 @@ export function compatibilityGauge(registry: Registry): Gauge<'release'> {
     registers: [registry],
   });
 }
+
+export function acceptsLossGauge(registry: Registry): Gauge {
+  return new Gauge({
+    name: 'tessera_accepts_loss',
+    help: '1 if the server runs with `--accept-loss`, which is meant for a single start.',
+    registers: [registry],
+  });
+}

@@ -2,11 +2,13 @@
 
 import type { Action } from '../base/caller.ts';
 import type { Steps } from '../base/concurrency/steps.ts';
+import { FastPaths } from '../base/fast-paths.ts';
 import type { AccountCatalog } from '../catalog/api.ts';
 import type { AnalysedQuery, ClientSession, ResultColumn } from '../query/analyse/api.ts';
 import type { WireType } from '../query/execute/api.ts';
 import { queryOf } from '../query/execute/api.ts';
 import { disabledFastPaths, parseInSteps } from '../query/parse/api.ts';
+import { partialBinOf } from '../query/plan/api.ts';
 import type { Reader } from '../query/resolve/api.ts';
 import { analysed } from '../query/resolve/api.ts';
 import { explainResult, UNLOAD_COLUMNS, wireType } from '../query/results/api.ts';
@@ -40,6 +42,8 @@ export interface ValidatedStatement {
   readonly parameters: readonly { readonly name: string; readonly type: WireType }[];
   /** Present for UNLOAD, whose columns are those of its own result. */
   readonly isUnload?: true;
+  /** The start of the bin that the query reads only in part, if `options.bins` asks for it. */
+  readonly partialBin?: bigint | undefined;
 }
 
 export interface PrepareOptions {
@@ -49,6 +53,8 @@ export interface PrepareOptions {
   readonly schema?: string | undefined;
   /** Present for Trino clients. */
   readonly session?: ClientSession | undefined;
+  /** Asks whether the query reads its first time bin in part: the column of bins, and now(). */
+  readonly bins?: { readonly column: string; readonly nowNanos: bigint };
 }
 
 /** The result is based on the state of the catalog at the last step. */
@@ -98,7 +104,16 @@ export function* validateInSteps(
       ...(arrival && { hasArrival: true as const }),
     })),
     parameters: parametersOf(statement),
+    partialBin: options.bins && partialBin(statement, options.bins),
   };
+}
+
+function partialBin(
+  { relation, columns }: AnalysedQuery,
+  { column, nowNanos }: NonNullable<PrepareOptions['bins']>,
+): bigint | undefined {
+  const bins = columns.find(({ name }) => name === column)?.column;
+  return bins && partialBinOf(relation, bins.id, { nowNanos, fastPaths: new FastPaths([]) });
 }
 
 function described(columns: readonly ResultColumn[]): readonly ValidatedColumn[] {

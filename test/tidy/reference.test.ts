@@ -70,6 +70,17 @@ describe('the tables of the reference', () => {
     expect(elsewhere).toEqual([]);
   });
 
+  test('list every metric that a module names', () => {
+    const named = METRIC_MODULES.flatMap(({ module }) => [
+      ...readSource(module).matchAll(/name: '(tessera_\w+)'/g),
+    ]);
+    const page = pages.get('metrics.md') ?? '';
+    expect(named.length).toBeGreaterThan(20);
+    expect(named.map(([, name]) => name).filter((name) => !page.includes(`\`${name}\``))).toEqual(
+      [],
+    );
+  });
+
   test('give every metric a help text', () => {
     const rows = [...(pages.get('metrics.md') ?? '').matchAll(/^\| `(\w+)` .*\| (.*) \|$/gm)];
     expect(rows.length).toBeGreaterThan(20);

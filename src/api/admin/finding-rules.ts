@@ -163,6 +163,43 @@ const SERVER_RULES: readonly Rule[] = [
         ]),
   },
   {
+    name: 'partial-bins',
+    isShared: true,
+    find(values) {
+      const metric = 'tessera_scheduled_queries_partial_bins';
+      const queries = values.labelled(metric, 'query', (cuts) => cuts > 0);
+      if (queries.length === 0) return NOTHING;
+      return [
+        [
+          `The time range of ${someOf(queries, 'scheduled queries')} begins within a bin, so its stored results lack rows.`,
+          'Create the scheduled query again with both bounds rounded by bin(), and backfill it.',
+        ],
+      ];
+    },
+  },
+  {
+    name: 'user-keys-unusable',
+    isShared: true,
+    find(values) {
+      const keys = values.of('tessera_access_user_keys_unusable');
+      if (!(keys > 0)) return NOTHING;
+      return [
+        [
+          `${keys} keys of users do not work, because the access keys that encrypt them were removed.`,
+          'Put one of those back for one start; the log names them. Otherwise use `tessera user rotate`.',
+        ],
+      ];
+    },
+  },
+  {
+    name: 'accepts-loss',
+    find(values) {
+      if (!(values.of('tessera_accepts_loss') > 0)) return NOTHING;
+      const text = 'It runs with --accept-loss, so its next start would pass over lost data too.';
+      return [[text, 'Restart it without that flag.']];
+    },
+  },
+  {
     name: 'view-incomplete',
     runbook: 'view-incomplete',
     isShared: true,

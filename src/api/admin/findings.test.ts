@@ -34,6 +34,14 @@ test.each([
     { 'tessera_table_key_measure_names{table=readings}': 2 },
     'A primary key can occur twice in readings, under different measure names.',
   ],
+  [
+    { tessera_access_user_keys_unusable: 2 },
+    '2 keys of users do not work, because the access keys that encrypt them were removed.',
+  ],
+  [
+    { tessera_accepts_loss: 1 },
+    'It runs with --accept-loss, so its next start would pass over lost data too.',
+  ],
   [{ tessera_clock_ahead_seconds: 60 }, 'The clock of its machine is 60 s ahead.'],
   [{ tessera_cluster_clock_ahead_seconds: -90 }, 'The clock of its machine is 90 s behind.'],
   [{ 'tessera_cluster_nats_server_ready{server=b}': 0 }, 'The NATS server b is down or behind.'],

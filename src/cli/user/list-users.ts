@@ -17,7 +17,7 @@ import { withUsers } from './user-client.ts';
 const STATES: Readonly<Record<string, string>> = {
   Active: 'works',
   Inactive: 'disabled',
-  Expired: 'lost: the key of credentials.json that sealed it is gone; rotate it',
+  Expired: 'lost: the key of credentials.json that sealed it is gone; put that back, or rotate it',
 };
 
 export async function listUsers(flags: UserFlags): Promise<void> {

@@ -29,6 +29,8 @@ export interface QueryNotificationsOptions {
   readonly random: Random;
   /** The fallback region for ARNs, if there is no request and the topic ARN has no region. */
   readonly region: string;
+  /** Called for a new query that names an SNS topic, if the server sends no notifications. */
+  readonly onUnheard?: (id: string) => void;
 }
 
 const ID_BYTES = 16;
@@ -50,9 +52,12 @@ export class QueryNotifications {
     event: ScheduledQueryEvent,
     { accountId, region }: Pick<ArnScope, 'accountId'> & Partial<ArnScope>,
   ): void {
-    const { queues, random } = this.#options;
-    if (queues.length === 0) return;
+    const { queues, random, onUnheard } = this.#options;
     const { topicArn } = definition.notificationConfiguration.snsConfiguration;
+    if (queues.length === 0) {
+      if (event.type === 'SCHEDULED_QUERY_CREATING' && TOPIC_REGION.test(topicArn)) onUnheard?.(id);
+      return;
+    }
     const scope = { accountId, region: region ?? this.#regionOf(topicArn) };
     const queryArn = scheduledQueryArn(scope, id);
     const { type, ...rest } = event;

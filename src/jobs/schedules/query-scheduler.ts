@@ -20,6 +20,7 @@ import {
   SCHEDULED_RUNS_AT_ONCE_MIN,
   SCHEDULED_RUNS_WAITING_MAX,
 } from '../../base/limits/catalog.ts';
+import { floorMs } from '../../base/time/ms-ranges.ts';
 import type { ScheduledQueryEntry } from '../../catalog/api.ts';
 import type { Logger } from '../../host/logger.ts';
 import type { Registry } from '../../host/metrics/metrics.ts';
@@ -27,6 +28,7 @@ import type { Timers } from '../../host/timers.ts';
 import { StaleViews, type StaleViewsOptions } from '../../views/api.ts';
 import { JobRunner } from '../job-runner.ts';
 import {
+  partialBinsGauge,
   type ScheduledRunCounter,
   scheduleBacklogGauges,
   scheduledRunCounter,
@@ -73,6 +75,8 @@ export class QueryScheduler {
   readonly #tries = new WeakMap<ScheduledQueryEntry, number>();
   /** Manual runs that are queued or running. */
   readonly #manualRuns = new Shares(SCHEDULED_RUNS_WAITING_MAX);
+  /** The definitions that have stored a time bin from only some of its rows, in this process. */
+  readonly #cuttingBins = new WeakSet<ScheduledQueryEntry['definition']>();
 
   constructor(options: QuerySchedulerOptions) {
     this.#options = options;
@@ -85,6 +89,12 @@ export class QueryScheduler {
       const nowMs = options.clock.elapsedMs();
       return { queries: this.#waiting.size, waitedMs: nowMs - (this.#waiting.oldestMs ?? nowMs) };
     });
+    partialBinsGauge(options.registry, () =>
+      [...options.catalog.accounts()]
+        .flatMap(({ state }) => [...state.scheduledQueries.values()])
+        .filter(({ isEnabled, definition }) => isEnabled && this.#cuttingBins.has(definition))
+        .map(({ id }) => id),
+    );
   }
 
   start(): void {
@@ -205,6 +215,7 @@ export class QueryScheduler {
       if (!(await catalog.recordScheduledRun(id, { run, disables, scheduledMs }))) return;
       this.#runs.inc({ status: run.runStatus });
       this.#notify(query, outcome, occasion);
+      if (outcome.partialBin !== undefined) this.#reportPartialBin(query, outcome.partialBin);
       const { runStatus: status, failureReason } = run;
       const fields = { query: id, status, ...(failureReason && { failureReason }) };
       if (disables) logger.warn(fields, 'scheduled query failed, and is disabled');
@@ -214,6 +225,15 @@ export class QueryScheduler {
       this.#times.backOff(query, RETRY_MS);
       logger.error({ err, query: id }, 'a run of a scheduled query failed unexpectedly');
     }
+  }
+
+  #reportPartialBin({ id, definition }: ScheduledQueryEntry, start: bigint): void {
+    if (this.#cuttingBins.has(definition)) return;
+    this.#cuttingBins.add(definition);
+    this.#options.logger.warn(
+      { query: id, bin: new Date(floorMs(start)).toISOString() },
+      'a scheduled query has stored a bin of which it read only a part; round the start of its time range with bin()',
+    );
   }
 
   /**

@@ -15,7 +15,7 @@ import { type Caller, type CreatorOf, tableResource } from '../../base/caller.ts
 import { isTransient, ServiceError } from '../../base/errors.ts';
 import { SCHEDULED_ERRORS_REPORTED_MAX } from '../../base/limits/catalog.ts';
 import type { Catalog, RunStatus, ScheduledQueryEntry, ScheduledRun } from '../../catalog/api.ts';
-import type { Clock } from '../../host/clock.ts';
+import { type Clock, nowNanos } from '../../host/clock.ts';
 import { type Random, randomHex } from '../../host/random.ts';
 import type { TypedRecord } from '../../ingest/api.ts';
 import { addRecord, BatchWriter, type Ingest, type RecordBatch } from '../../ingest/api.ts';
@@ -55,6 +55,8 @@ export interface RunOutcome {
   readonly disables: boolean;
   /** Whether the failure was a transient server error. */
   readonly mayPass: boolean;
+  /** The start of a time bin whose value the run has computed from only some of its rows. */
+  readonly partialBin?: bigint | undefined;
 }
 
 /** Errors that do not disable the schedule, besides the transient ones. */
@@ -84,7 +86,8 @@ export async function runScheduledQuery(
     const disables = context.trigger === 'AUTO' && !mayPass && !TOLERATED.has(error.name);
     return { run, disables, mayPass };
   }
-  return { run: await work.reported(), disables: false, mayPass: false };
+  const { partialBin } = work;
+  return { run: await work.reported(), disables: false, mayPass: false, partialBin };
 }
 
 /** Rows go straight to the table, or into a transaction if a retry would store them twice. */
@@ -99,6 +102,9 @@ class RunWork {
   readonly #errors: RunError[] = [];
   readonly #stats = { cumulativeBytesScanned: 0, recordsIngested: 0, queryResultRows: 0 };
   #records: TargetRecords | undefined;
+  /** The start of the first time bin, if the statement reads only a part of it. */
+  #cutBin: bigint | undefined;
+  #hasWrittenCutBin = false;
 
   constructor(query: ScheduledQueryEntry, context: RunContext, deps: ScheduledRunDeps) {
     this.#query = query;
@@ -108,6 +114,10 @@ class RunWork {
     const before = query.lastRun?.triggerMs ?? 0;
     this.#triggerMs = Math.max(Math.floor(deps.clock.nowMs()), before + 1);
     this.#startMs = deps.clock.elapsedMs();
+  }
+
+  get partialBin(): bigint | undefined {
+    return this.#hasWrittenCutBin ? this.#cutBin : undefined;
   }
 
   async run(): Promise<void> {
@@ -151,6 +161,8 @@ class RunWork {
     const { signal } = this.#context;
     const caller = this.#caller();
     const sql = await this.#statement(caller, appends);
+    // Appended results replace nothing, so the parts of a bin can be added up by a later query.
+    if (!appends) this.#cutBin = await this.#findCutBin(sql, caller);
     let nextToken: string | undefined;
     do {
       signal.throwIfAborted();
@@ -170,6 +182,7 @@ class RunWork {
       this.#stats.cumulativeBytesScanned = result.bytesScanned;
       this.#stats.queryResultRows += rows.length;
       for (const [at, record] of this.#recordsOf(result.columns, rows).entries()) {
+        this.#hasWrittenCutBin ||= record.time === this.#cutBin;
         const reason = addRecord(writer, record, at);
         if (reason !== undefined) this.#fail({ reason, records: [record] });
         if (writer.isBusy) await writer.waitForCapacity();
@@ -187,6 +200,13 @@ class RunWork {
     const { columns } = await this.#deps.queries.prepare(sql, caller);
     const at = columns.findIndex(({ name, hasArrival }) => hasArrival && name === time);
     return at < 0 ? sql : withDefaultOrder(sql, at);
+  }
+
+  async #findCutBin(sql: string, caller: Caller): Promise<bigint | undefined> {
+    const column = this.#query.definition.targetConfiguration?.timestreamConfiguration.timeColumn;
+    if (column === undefined) return undefined;
+    const bins = { column, nowNanos: nowNanos(this.#deps.clock) };
+    return (await this.#deps.queries.prepare(sql, caller, { bins })).partialBin;
   }
 
   /** Returns the outcome, first writing an error report if records were rejected. */

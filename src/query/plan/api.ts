@@ -13,6 +13,7 @@ export { type Probe, probeOf } from './join-keys.ts';
 export { seriesFiltersOf } from './kernel-filter.ts';
 export type { PlannedKernel } from './kernel-rule.ts';
 export { columnOf, operationOf } from './new-expressions.ts';
+export { partialBinOf } from './partial-bins.ts';
 export { type Passes, type PlannedPasses, planPasses } from './passes.ts';
 export type { PlanContext } from './plan-context.ts';
 export { planQuery, planQueryInSteps, type QueryPlan, sqlPlan } from './plan-query.ts';

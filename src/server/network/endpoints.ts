@@ -32,7 +32,7 @@ import {
   temporaryCredentials,
 } from '../../host/credentials.ts';
 import { nodeDisk } from '../../host/files/node-disk.ts';
-import type { Logger } from '../../host/logger.ts';
+import { auditLogger, type Logger } from '../../host/logger.ts';
 import type { Registry } from '../../host/metrics/metrics.ts';
 import { descriptorsMax } from '../../host/process/descriptors.ts';
 import { isFor } from '../../host/tls/certificate.ts';
@@ -74,7 +74,7 @@ export function newGuard(
   { registry, logger }: Pick<EndpointOptions, 'registry' | 'logger'>,
   callers: Callers,
 ): KeyGuard {
-  const auditLog = new AuditLog({ clock: systemClock, logger });
+  const auditLog = new AuditLog({ clock: systemClock, logger: auditLogger(logger) });
   return new KeyGuard({
     accountOf: (id) => accountOfActiveKey(callers, id),
     auditLog,

@@ -109,5 +109,10 @@ async function openNotifications(
   // A queue is flushed when it stops, with a short timeout.
   const stop = () => Promise.all(queues.map((queue) => queue.stop()));
   supervisor.add('work', 'notifications', { stop });
-  return new QueryNotifications({ queues, random, region: config.region });
+  const onUnheard = (query: string): void =>
+    logger.warn(
+      { query },
+      'a new scheduled query names an SNS topic, but this server sends no notifications; see sns-endpoint and notify-webhook',
+    );
+  return new QueryNotifications({ queues, random, region: config.region, onUnheard });
 }

@@ -377,6 +377,33 @@ describe('a scheduled query', () => {
   });
 });
 
+test('a scheduled query whose time range begins within a bin is reported', async () => {
+  const cutting = async () => {
+    const text = await (await fetch(`${server.url}/metrics`)).text();
+    return [...text.matchAll(/^tessera_scheduled_queries_partial_bins\{query="(.*)-\w+"\} 1/gm)]
+      .map(([, name]) => name)
+      .filter((name) => name?.startsWith('bins'));
+  };
+  const rounded = HOURLY.replaceAll('@scheduled_runtime', 'bin(@scheduled_runtime, 1h)');
+  await advance(`${3_600_000 - ((await nowMs()) % 3_600_000) + 1_200_000}ms`);
+  const arn = await create(definition('bins-cut'));
+  await create(definition('bins-whole', { QueryString: rounded }));
+  await advance('10m');
+  await write('a', 1);
+  await advance('1h');
+  expect(await cutting()).toEqual(['bins-cut']);
+  expect(server.log()).toMatch(/"query":"bins-cut-\w+","bin":"[^"]*:00:00.000Z".*read only a part/);
+  const doctor = async () => (await runCommand(['doctor', '--data', server.dataDir])).stdout;
+  await expect.poll(doctor, { timeout: 60_000 }).toMatch(/bins-cut-\w+.* begins within a bin/s);
+  await server.query.send(new DeleteScheduledQueryCommand({ ScheduledQueryArn: arn }));
+  expect(await cutting()).toEqual([]);
+});
+
+test('a server that sends no notifications says so when a new query names a topic', async () => {
+  await create(definition('unheard'));
+  await expect.poll(() => server.log()).toMatch(/"query":"unheard-\w+".*sends no notifications/);
+});
+
 test('a restore says that the copy will run scheduled queries', async () => {
   const root = await makeDataDir();
   onTestFinished(() => rm(root, { recursive: true, force: true }));

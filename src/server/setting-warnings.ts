@@ -1,0 +1,32 @@
+/**
+ * Warns at startup about settings that do something else than an operator probably expects, given
+ * the data that the server has found. None of them keeps the server from starting.
+ */
+import { type Catalog, OWN_ACCOUNT } from '../catalog/api.ts';
+import type { ServerDeps } from './deps.ts';
+import { acceptsLossGauge } from './metrics.ts';
+
+export function warnAboutSettings(
+  { config, logger, registry }: ServerDeps,
+  { state: { accounts, shards } }: Catalog,
+): void {
+  acceptsLossGauge(registry).set(config.acceptLoss ? 1 : 0);
+  if (config.acceptLoss)
+    logger.warn('accept-loss is set: remove it, or the next start accepts any further loss too');
+
+  if (config.cluster !== undefined && config.cluster.shards > shards) {
+    logger.warn(
+      { shards, setting: config.cluster.shards },
+      'the setting shards applies only to a new cluster; use tessera cluster add-shards',
+    );
+  }
+
+  // An account that has state under its own id keeps it, and hides that of the default account.
+  const hidden = accounts.has(config.accountId) ? accounts.get(OWN_ACCOUNT)?.databases.size : 0;
+  if (hidden) {
+    logger.warn(
+      { accountId: config.accountId, databases: hidden },
+      'account-id names an account with data of its own, so the databases of the previous account-id are hidden until it is set again',
+    );
+  }
+}
