@@ -10,7 +10,7 @@
  * downsampled view, and a materialized view with stored and stale bins. One mutation has been staged
  * and committed, and a crash has interrupted the staging of another. An append-only table has the
  * records of its imports: of a file that has grown, and of one that has replaced another. There is
- * a firing alert with its history, a paused one, and a recording rule. Two tables keep rows that a
+ * a firing alert with its history, a paused and a dropped one, and a recording rule. Two tables keep rows that a
  * shortened retention has hidden.
  */
 import { spawn, spawnSync } from 'node:child_process';
@@ -65,6 +65,9 @@ const RULES = [
    WITH (rule_file = 'f', rule_group = 'a', rule_position = 1, rule_name = 'b', row_limit = 9)
    AS SELECT * FROM promql(${DATABASE}.fleet, 'missing > 0')`,
   `ALTER ALERT ${DATABASE}."a/b" PAUSE`,
+  `CREATE ALERT ${DATABASE}.dropped EVERY 1d WITH (notify = ARRAY[])
+   AS SELECT host FROM ${DATABASE}.hosts WHERE false`,
+  `DROP ALERT ${DATABASE}.dropped`,
   `CREATE RECORDING RULE ${DATABASE}."x:y" EVERY 1d WITH (labels = '{"a": "b"}', query_offset = 1m)
    AS SELECT * FROM promql(${DATABASE}.fleet, 'sum(missing)')`,
 ];

@@ -36,6 +36,7 @@ import { planRuleChange, runRuleChange } from './ddl/rule-changes.ts';
 import { retentionWarning } from './ddl/shortened-retention.ts';
 import { type PreparedInsert, runInsert, warningOn } from './insert/run-insert.ts';
 import { runMerge } from './insert/run-merge.ts';
+import { erasureWarning } from './mutate/erasure-warning.ts';
 import { runMutation, runWithSubqueries } from './mutate/run-mutation.ts';
 import { SpoolFile } from './mutate/spool-file.ts';
 import {
@@ -145,7 +146,7 @@ function mutating(
     cancelNotice: 'It changes nothing, unless it was complete.',
     async run(pages, signal) {
       const committed = await runWithSubqueries(change, { file, pages }, { ...run, signal }, deps);
-      return { row: resultRow(columns, committed) };
+      return { row: resultRow(columns, committed), warning: erasureWarning(change, run, deps) };
     },
   };
 }
@@ -164,6 +165,7 @@ function other(
       const columns = mutationColumns(change);
       const execute = async (signal: AbortSignal) => ({
         row: resultRow(columns, await runMutation(mutation, { ...run, signal }, changes)),
+        warning: erasureWarning(change, run, changes),
       });
       return { ...command(columns, execute), writesRows: true };
     }

@@ -107,6 +107,21 @@ test('a correction of the source and of the final bins reaches every bin once', 
   expect(await one('SELECT sum(total) FROM labs.fixed_days')).toBe('120');
 });
 
+test('an erasure names the views whose final bins it does not reach', async () => {
+  const erase = (condition: string) =>
+    warningOf(clocked.server, `DELETE FROM labs.erased WHERE ${condition} PERMANENTLY`);
+  await create('erased', '3d', 'sum(v)');
+  await one(`CREATE MATERIALIZED VIEW labs.erased_weeks AS
+    SELECT bin(time, 7d) AS time, sum(total) AS total FROM labs.erased_days GROUP BY 1`);
+  await fill('erased', 0, 2);
+  expect(await erase("host = 'b'")).toBeUndefined();
+  await pass('10d');
+  const warning = /^The final bins of labs\.erased_days are unchanged/;
+  expect(await erase("host = 'a'")).toMatch(warning);
+  expect(await erase("host IN (SELECT 'a')")).toMatch(warning);
+  expect(await warningOf(clocked.server, 'DELETE FROM labs.erased WHERE true')).toBeUndefined();
+});
+
 test('a view follows a backfill below its final bins', async () => {
   await create('older', '3d', 'sum(v)');
   await fill('older', 0, 2);
