@@ -405,12 +405,14 @@ function asDouble(low: number, high: number): readonly [low: number, high: numbe
 /**
  * Counts whole numbers below SMALL_MAX in SMALL_COUNTS. Returns the first row with another value.
  */
-function countDoubles({ doubles, base, valid }: CountedCells, from: number, until: number): number {
+function countDoubles(column: CountedCells, from: number, until: number): number {
+  const { doubles, ints, base, valid } = column;
   for (let row = from; row < until; row++) {
     if (valid !== undefined && valid[row] === 0) continue;
     const value = doubles[base + row]!;
     const small = value | 0;
-    if (small !== value || small < 0 || small >= SMALL_MAX) return row;
+    // The sign is read from its bit, because -0 passes every comparison that 0 does.
+    if (small !== value || ints[(base + row) * 2 + 1]! < 0 || small >= SMALL_MAX) return row;
     SMALL_COUNTS[small]!++;
   }
   return until;
