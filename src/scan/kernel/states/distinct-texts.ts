@@ -7,11 +7,12 @@
  *     slot 0  ordinals 1, 2, 1, 33  ─►  word (0, 0): 110   word (0, 1): 10  ─►  3
  *
  * The first slots have dense bitmaps, which are plain arrays. That would take too much memory for
- * many groups, so the other slots keep only their non-zero words, in a hash table.
+ * many groups, so the other slots keep only their non-zero words, in a hash table. A dense bitmap
+ * grows with the number of strings. If the memory for dense bitmaps is used up, it keeps its size,
+ * and its further words go into the hash table too.
  */
 
 import { grownInts } from '../../../base/collections/group-table.ts';
-import { sumOf } from '../../../base/numbers/arithmetic.ts';
 import type { KernelColumn } from '../../../operators/api.ts';
 import { NULL_NUMBER } from '../groups/key-values.ts';
 import { PairTable } from '../groups/pair-table.ts';
@@ -30,7 +31,7 @@ const PAIRS_MAX = 2 ** 20;
 /** The memory of a word with its entry in the hash table, just after that has grown. */
 const WORD_BYTES = 72;
 
-/** A slot gets a dense bitmap only while all of them fit this size, and are at most this many. */
+/** The limits on the total size of the dense bitmaps, and on their number. */
 const DENSE_BYTES_MAX = 64 * 1024 * 1024;
 const DENSE_SLOTS_MAX = 1024;
 
@@ -52,6 +53,9 @@ export class DistinctTexts implements MergingAccumulator {
   readonly #isDisjoint: boolean;
   /** The bitmaps of the first slots. */
   #dense: Int32Array[] = [];
+  #denseBytes = 0;
+  /** Set once a dense bitmap could not grow. None grows afterwards, so a word has only one place. */
+  #isDenseFull = false;
   /** Maps a slot and the index of a word in its sparse bitmap to an index into #words. */
   #places = new PairTable();
   #words: Int32Array = new Int32Array(0);
@@ -75,7 +79,7 @@ export class DistinctTexts implements MergingAccumulator {
   }
 
   get bytes(): number {
-    return this.#places.count * WORD_BYTES + sumOf(this.#dense, ({ byteLength }) => byteLength);
+    return this.#places.count * WORD_BYTES + this.#denseBytes;
   }
 
   reserve(slots: number): void {
@@ -84,6 +88,8 @@ export class DistinctTexts implements MergingAccumulator {
 
   clear(slots: number): void {
     this.#dense = [];
+    this.#denseBytes = 0;
+    this.#isDenseFull = false;
     this.#places = new PairTable();
     this.#words = new Int32Array(0);
     this.#pairs = 0;
@@ -123,22 +129,32 @@ export class DistinctTexts implements MergingAccumulator {
       const number = numbers[at]!;
       if (number === last || number === NULL_NUMBER) continue;
       last = number;
-      added += bitmap ? setBit(bitmap, number >>> 5, number) : this.#addSparse(slot, number);
+      const word = number >>> 5;
+      added += word < bitmap.length ? setBit(bitmap, word, number) : this.#addSparse(slot, number);
     }
     this.#counts[slot]! += added;
     this.#pairs += added;
   }
 
-  /** Returns an array with room for all known strings, unless the slot has a sparse bitmap. */
-  #bitmapOf(slot: number): Int32Array | undefined {
+  /**
+   * Returns the dense part of a slot's bitmap, which may be empty. As far as the limits allow, it has
+   * room for all known strings.
+   */
+  #bitmapOf(slot: number): Int32Array {
     const dense = this.#dense;
     const words = (this.#key.values.texts.count >>> 5) + 1;
     if (slot >= dense.length) {
-      if (slot >= DENSE_SLOTS_MAX || 4 * words * slot > DENSE_BYTES_MAX) return undefined;
+      if (slot >= DENSE_SLOTS_MAX || 4 * words * slot > DENSE_BYTES_MAX) return NO_INTS;
       while (dense.length <= slot) dense.push(NO_INTS);
     }
     const old = dense[slot]!;
-    if (old.length < words) dense[slot] = extendedInts(old, Math.max(words, old.length * 2));
+    if (old.length >= words || this.#isDenseFull) return old;
+    const length = Math.max(words, old.length * 2);
+    const bytes = this.#denseBytes + 4 * (length - old.length);
+    this.#isDenseFull = bytes > DENSE_BYTES_MAX;
+    if (this.#isDenseFull) return old;
+    this.#denseBytes = bytes;
+    dense[slot] = extendedInts(old, length);
     return dense[slot];
   }
 
