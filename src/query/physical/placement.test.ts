@@ -96,6 +96,28 @@ describe('the cost of filters decides between the main thread and a worker', () 
     expect(isInPlace(sql, logs)).toBe(expected);
   });
 
+  it.each([
+    'SELECT sum(CASE WHEN # THEN 1 ELSE 0 END) FROM iot.sensors WHERE $',
+    'SELECT count_if(#) FROM iot.sensors WHERE $',
+    'SELECT count(*) FILTER (WHERE #) FROM iot.sensors WHERE $',
+    'SELECT count(*) FROM iot.sensors WHERE $ AND CASE WHEN # THEN 1 ELSE 0 END = 1',
+    'SELECT time FROM iot.sensors WHERE $ AND CASE WHEN # THEN 1 ELSE 0 END = 1 LIMIT 1',
+  ])('a pattern costs as much inside an expression: %s', (form) => {
+    const sql = (pattern: string) =>
+      form.replace('$', "host = 'h1'").replace('#', `${LINE} LIKE '${pattern}'`);
+    expect(isInPlace(sql('%timeout%'), logs)).toBe(true);
+    expect(isInPlace(sql('%a_a_a_b%'), logs)).toBe(false);
+  });
+
+  it('patterns on the series of a window need a worker if they are slow', () => {
+    const sql = (pattern: string) =>
+      `SELECT max(earlier) FROM (
+        SELECT lag(${VALUE}) OVER (PARTITION BY host ORDER BY time) AS earlier FROM iot.sensors
+        WHERE time < from_milliseconds(${START_MS - 3_600_000 + 500}) AND host LIKE '${pattern}')`;
+    expect(isInPlace(sql('%1%'))).toBe(true);
+    expect(isInPlace(sql(`%${'a_'.repeat(2000)}%`))).toBe(false);
+  });
+
   it('few rows need a worker if their tile has long strings', () => {
     const sql = `SELECT count(*) FROM iot.sensors WHERE ${LINE} LIKE '%timeout%' AND host = 'h1'`;
     const { physical, release } = prepared(sql, logs);

@@ -54,7 +54,7 @@ import type { Resources } from './choose/statistics.ts';
 import { dividedOrdinals } from './divide-ordinals.ts';
 import { nearBins, readsNearBins } from './near-bins.ts';
 import { isFragment, type Output, type PhysicalPlan } from './physical-plan.ts';
-import { filterBytes } from './rules/filter-cost.ts';
+import { bySeriesBytes, filterBytes, kernelBytes } from './rules/filter-cost.ts';
 
 /**
  * Whether the main thread runs a plan in less time than sending it to a worker takes. Its exchanges
@@ -80,6 +80,7 @@ function partitionsFit(operator: BySeries, limits: Thresholds): boolean {
   // The time that strings take is hard to foresee.
   const sources = scans.flatMap(({ columns }) => columns.map(({ source }) => source));
   if (sources.some((each) => each.kind === 'measure' && each.type === 'varchar')) return false;
+  if (bySeriesBytes(operator) > limits.inPlaceFilterBytesMax) return false;
   return textsParsed([operator.output, mapScans(input, ({ filter }) => filter)]) === 0;
 }
 
@@ -89,7 +90,7 @@ function rowsFit(scan: Scan, { limit, order }: DirectResult, limits: Thresholds)
   const { rowFilters } = filter;
   if (encodedCells(scan) > limits.inPlaceResultCellsMax) return false;
   if (splits.length > 0 && textsParsed(filter) > 0) return false;
-  if (filterBytes(filter, [], splits) > limits.inPlaceFilterBytesMax) return false;
+  if (filterBytes(filter, splits) > limits.inPlaceFilterBytesMax) return false;
   const read = rowsOf(extentsOf(splits));
   // The LIMIT bounds the rows that are collected, unless all of them have to be sorted first.
   const isCut = limit !== undefined && (order.length === 0 || top !== undefined);
@@ -113,7 +114,7 @@ function groupsFit(aggregate: Aggregate, result: DirectResult, limits: Threshold
     return false;
   // The time that a pattern takes is hard to foresee.
   if (textsParsedBy(kernel) + textsParsed(kernel.seriesFilters) > 0) return false;
-  if (filterBytes(kernel, kernel.keys, splits) > limits.inPlaceFilterBytesMax) return false;
+  if (kernelBytes(kernel, splits) > limits.inPlaceFilterBytesMax) return false;
   const merged = encodedCells(aggregate);
   const groups = groupsIn(aggregate) * outputs.length + merged;
   if (Math.min(groups, Number(limit) * outputs.length) > limits.inPlaceResultCellsMax) return false;

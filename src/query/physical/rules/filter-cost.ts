@@ -1,7 +1,9 @@
 /**
- * Estimates the worst-case cost of a scan's filters, so that placement.ts can keep slow ones out of
- * the main thread. The unit is bytes of strings that are read. Counting values is not enough: a
- * string can be 256 times as large as a number, and a filter can have thousands of conditions.
+ * Estimates the worst-case cost of a plan's conditions, so that placement.ts can keep slow ones out
+ * of the main thread. Conditions are in the filters of scans, and in any expression with a CASE,
+ * which includes count_if() and FILTER. The unit is bytes of strings that are read. Counting values
+ * is not enough: a string can be 256 times as large as a number, and a filter can have thousands of
+ * conditions.
  *
  * A tile (a set of rows in memory) stores each distinct string once, so a condition tests each only
  * once. Each is assumed to have the maximum length of the Timestream API, or that of the tile's
@@ -11,9 +13,12 @@
 import { MEASURE_VALUE_BYTES_MAX } from '../../../base/limits/write.ts';
 import { sumOf } from '../../../base/numbers/arithmetic.ts';
 import {
+  type BySeries,
   COSTS,
   extentsOf,
   type Filter,
+  mapScans,
+  partitionsIn,
   type RowFilter,
   rowsOf,
   type ScanKernel,
@@ -29,18 +34,59 @@ interface ScanSize {
   readonly strings: number;
 }
 
+/** Returns the cost of a filter over `sources`. */
+export function filterBytes(filter: Filter, sources: readonly Split[]): number {
+  return bytesOf(filter.seriesFilters, filter.rowFilters, false, sources);
+}
+
 /**
- * Returns the cost of the filters over `sources`. `keys` are the keys of the GROUP BY, which add to
- * the cost if one of them is a varchar measure.
+ * Returns the cost of a kernel's filter, and of the conditions in its keys and aggregates. A key
+ * that is a varchar measure adds to it.
  */
-export function filterBytes(
-  { seriesFilters, rowFilters }: Filter,
-  keys: ScanKernel['keys'],
+export function kernelBytes(kernel: ScanKernel, sources: readonly Split[]): number {
+  const conditions = [...kernel.rowFilters];
+  let hasStringKey = false;
+  for (const key of kernel.keys) {
+    if (key.kind !== 'value') continue;
+    hasStringKey ||= key.column.kind === 'measure' && key.column.type === 'varchar';
+    conditionsIn(key.column, conditions);
+  }
+  conditionsIn(kernel.aggregates, conditions);
+  return bytesOf(kernel.seriesFilters, conditions, hasStringKey, sources);
+}
+
+/** Returns the cost of all conditions of windows and ASOF joins, and of the scans below them. */
+export function bySeriesBytes({ input, output }: BySeries): number {
+  const scans = partitionsIn(input).map((each) => each.input);
+  const conditions = conditionsIn([output, mapScans(input, () => undefined)]);
+  const splits = scans.flatMap((scan) => scan.splits);
+  return (
+    sumOf(scans, (scan) => filterBytes(scan.filter, scan.splits)) +
+    bytesOf([], conditions, false, splits)
+  );
+}
+
+/**
+ * Adds to `found` the outermost conditions in any part of an operator: those of CASE expressions,
+ * and the filters between windows.
+ */
+function conditionsIn(node: unknown, found: RowFilter[] = []): RowFilter[] {
+  if (typeof node !== 'object' || node === null) return found;
+  for (const name in node) {
+    const value = (node as Readonly<Record<string, unknown>>)[name];
+    if (name === 'when') found.push(value as RowFilter);
+    else if (name === 'filters') found.push(...(value as readonly RowFilter[]));
+    else conditionsIn(value, found);
+  }
+  return found;
+}
+
+function bytesOf(
+  seriesFilters: readonly SeriesFilter[],
+  rowFilters: readonly RowFilter[],
+  hasStringKey: boolean,
   sources: readonly Split[],
 ): number {
-  const hasStringKey = keys.some(
-    (key) => key.kind === 'value' && key.column.kind === 'measure' && key.column.type === 'varchar',
-  );
   if (seriesFilters.length + rowFilters.length === 0 && !hasStringKey) return 0;
   const extents = extentsOf(sources);
   const size = {
@@ -82,8 +128,11 @@ function rowFilterBytes(filter: RowFilter, size: ScanSize): number {
       const bytes = Math.max(MEASURE_VALUE_BYTES_MAX, conditionBytes(filter.condition));
       return bytes * size.strings + COSTS.rowTestBytes * size.rows;
     }
-    default:
-      return COSTS.rowTestBytes * size.rows;
+    default: {
+      // The operands of a comparison can be CASE expressions, which have conditions of their own.
+      const nested = sumOf(conditionsIn(filter), (each) => rowFilterBytes(each, size));
+      return nested + COSTS.rowTestBytes * size.rows;
+    }
   }
 }
 
