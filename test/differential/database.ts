@@ -687,6 +687,8 @@ interface Fleet {
   cacheBytes?: number | undefined;
   /** Precedes each request to a process, which fails if it rejects. */
   reach(name: string, signal: AbortSignal): Promise<void>;
+  /** Runs once, while the next read barrier is passed. */
+  duringBarrier?: (() => Promise<unknown>) | undefined;
 }
 
 /** A cluster in which this member holds no hot rows, and other processes read for it. */
@@ -694,7 +696,12 @@ function clusterOf(fleet: Fleet, read: RemoteReaders['readHere']) {
   const { readers } = fleet;
   const others: RemoteReaders = {
     readers,
-    pass: async () => ({ due: new Map([[0 as ShardId, 0 as LogIndex]]) }),
+    async pass() {
+      const { duringBarrier } = fleet;
+      fleet.duringBarrier = undefined;
+      if (duringBarrier) await duringBarrier();
+      return { due: new Map([[0 as ShardId, 0 as LogIndex]]) };
+    },
     isHeld: () => false,
     holdersOf: () => ['first', 'second'],
     send: (name, request, signal) =>

@@ -253,6 +253,13 @@ export class TableSnapshot {
     this.#hold(resource);
   }
 
+  /** Calls `take`, and also returns what that has added to the snapshot, for releaseEarly(). */
+  track<T>(take: () => T): { readonly result: T; readonly taken: Iterable<Resource> } {
+    const before = new Set(this.#held);
+    const result = take();
+    return { result, taken: this.#held.difference(before) };
+  }
+
   /** Releases hot rows or pins before the rest of the snapshot. */
   releaseEarly(resources: Iterable<Resource>): void {
     for (const resource of resources) if (this.#held.delete(resource)) resource.release();

@@ -3,10 +3,11 @@
  * A *probe* is a small query that reads those keys before the statement is planned with them.
  * plan/join-keys.ts builds the probes, and prepare-statement.ts has this file run them:
  *
- *   probe ─► plan with the keys ─► snapshot ─► probe again ─► a new key? ─► plan without keys
+ *   probe ─► plan with the keys ─► snapshot ─► probe the snapshot ─► a new key? ─► plan without keys
  *
- * The first probe runs before the statement's snapshot is taken, so a key could be added in
- * between, and its rows would be pruned wrongly. The second probe detects such a key.
+ * The first probe has a snapshot of its own, so the statement's snapshot may have a key that it has
+ * not found, whose rows would be pruned wrongly. The second probe detects such a key. It must read
+ * the very same snapshot as the statement, because a later one may have lost the key again.
  */
 
 import { type Waits, waitFor } from '../../../base/concurrency/waits.ts';
@@ -36,6 +37,7 @@ export interface ProbeRunner {
    * statement is planned and prepared instead.
    */
   open(planned: PlannedQuery): Waits<Opened>;
+  /** Runs a probe once. It must fail instead of trying again in another snapshot. */
   pagesOf(prepared: PreparedQuery): PageSource;
   readonly memory: Pick<MemoryStore, 'usageOf'>;
   readonly thresholds: Thresholds;
@@ -44,11 +46,20 @@ export interface ProbeRunner {
 export interface JoinKeys {
   /** The statement, planned again with the keys that the probes have found. */
   readonly pruned: PlannedQuery;
+  /** The probes that have found them, which must be opened in the statement's snapshot too. */
+  readonly probes: readonly PlannedQuery[];
   /**
-   * Repeats the probes after the snapshot was taken. Returns `prepared` if they find no new key.
-   * Otherwise releases it, and prepares the statement again without the keys.
+   * Runs `opened`, which are the `probes` in the snapshot of `prepared`, and releases them. Returns
+   * `prepared` if they find no new key. Otherwise releases it, and prepares the statement again
+   * without the keys.
    */
-  confirm(prepared: PreparedQuery): Waits<Opened>;
+  confirm(prepared: PreparedQuery, opened: readonly PreparedQuery[]): Waits<Opened>;
+}
+
+/** The result of a probe. */
+interface Found {
+  readonly probe: PlannedQuery;
+  readonly rows: readonly ResultRow[];
 }
 
 /** Runs the probes. Returns undefined if the statement has no keys by which it is worth pruning. */
@@ -56,25 +67,29 @@ export function* readJoinKeys(
   planned: PlannedQuery,
   runner: ProbeRunner,
 ): Waits<JoinKeys | undefined> {
-  const found = new Map<Probe, readonly ResultRow[]>();
+  const found: Found[] = [];
   const probed = new Map<ColumnId, readonly Expression[]>();
   for (const { probe, keysMax } of probesOf(planned, runner)) {
-    const rows = yield* rowsOf(probe, planned, runner, keysMax);
+    const own = planProbe(probe, planned);
+    const rows = yield* firstRowsOf(own, runner, keysMax);
     if (rows === undefined) continue;
-    found.set(probe, rows);
+    found.push({ probe: own, rows });
     for (const [at, { type }] of probe.query.columns.entries()) {
       const values = rows.map((row) => literal(row[at] as string | bigint | null, type));
       probed.set(probe.keys[at]!, values);
     }
   }
-  if (found.size === 0) return undefined;
+  if (found.length === 0) return undefined;
   return {
     pruned: { ...planned, plan: planQuery(planned.query, { ...planned, probed }) },
-    *confirm(prepared) {
+    probes: found.map(({ probe }) => probe),
+    *confirm(prepared, opened) {
+      const unread = [...opened];
       let isComplete = false;
       try {
-        isComplete = yield* areAllKeys(found, planned, runner);
+        isComplete = opened.length === found.length && (yield* areAllKeys(found, unread, runner));
       } finally {
+        for (const probe of unread) probe.release();
         if (!isComplete) prepared.release();
       }
       // Keep the unpruned logical plan for a retry, which takes a new snapshot that may have other
@@ -115,31 +130,48 @@ function probesOf({ plan, query, lookup, fastPaths, metrics }: PlannedQuery, run
 
 /** Runs the probes again, and returns whether they find only keys that they found before. */
 function* areAllKeys(
-  found: ReadonlyMap<Probe, readonly ResultRow[]>,
-  planned: PlannedQuery,
+  found: readonly Found[],
+  unread: PreparedQuery[],
   runner: ProbeRunner,
 ): Waits<boolean> {
-  for (const [probe, rows] of found) {
-    const known = probe.keys.map((_, at) => new Set(rows.map((row) => row[at])));
-    const now = yield* rowsOf(probe, planned, runner, rows.length);
+  for (const { probe, rows } of found) {
+    const known = probe.query.columns.map((_, at) => new Set(rows.map((row) => row[at])));
+    const now = yield* rowsOf(unread.shift()!, runner, rows.length);
     if (!now?.every((row) => row.every((value, at) => known[at]!.has(value)))) return false;
   }
   return true;
 }
 
-/** Runs a probe. Returns undefined if it has more than `keysMax` rows, or cannot be read. */
-function* rowsOf(
+function planProbe(
   { query }: Probe,
   { lookup, fastPaths, nowNanos, times }: PlannedQuery,
+): PlannedQuery {
+  const context = { lookup, fastPaths, nowNanos, times, explained: undefined };
+  return { ...context, kind: 'query', query, plan: planQuery(query, context) };
+}
+
+/** Runs a probe in a snapshot of its own. Returns undefined if rowsOf() does, or it is outdated. */
+function* firstRowsOf(
+  probe: PlannedQuery,
   runner: ProbeRunner,
   keysMax: number,
 ): Waits<readonly ResultRow[] | undefined> {
-  const context = { lookup, fastPaths, nowNanos, times, explained: undefined };
-  const planned = { ...context, kind: 'query', query, plan: planQuery(query, context) } as const;
-  const prepared = yield* runner.open(planned);
+  const prepared = yield* runner.open(probe);
   if (prepared.kind !== 'query') return undefined;
   // The probe's plan was out of date, so open() has prepared the outer statement instead.
-  if (prepared.planned !== planned) return void prepared.release();
+  if (prepared.planned !== probe) return void prepared.release();
+  return yield* rowsOf(prepared, runner, keysMax);
+}
+
+/**
+ * Runs a probe, and releases it. Returns undefined if it has more than `keysMax` rows, or cannot be
+ * read.
+ */
+function* rowsOf(
+  prepared: PreparedQuery,
+  runner: ProbeRunner,
+  keysMax: number,
+): Waits<readonly ResultRow[] | undefined> {
   const source = runner.pagesOf(prepared);
   try {
     const request = { rowsMax: keysMax + 1, bytesMax: QUERY_PAGE_BYTES_MAX };

@@ -22,6 +22,7 @@ import {
   isOutdated,
   type SnapshotReader,
   type TableRead,
+  type TableSnapshot,
   takeSnapshot,
 } from '../../../scan/api.ts';
 import { tablesOf } from '../../physical/choose/choose-sql.ts';
@@ -36,6 +37,7 @@ import {
 } from './plan-statement.ts';
 import { dropAll, lookUp, type StatementLookups } from './scan-lookups.ts';
 import { lastValuesCover, type ScanDeps } from './scan-sources.ts';
+import { openProbes, sharedReads } from './shared-snapshot.ts';
 
 export interface StatementDeps extends PlanningDeps, ScanDeps {
   readonly catalog: Pick<AccountCatalog, 'state' | 'position'>;
@@ -72,9 +74,11 @@ export function* prepare(
   } finally {
     dropAll(attempts.lookups);
   }
-  const { keys } = attempts;
-  return keys && prepared.kind === 'query' ? yield* keys.confirm(prepared) : prepared;
+  const { keys, probes } = attempts;
+  return keys && prepared.kind === 'query' ? yield* keys.confirm(prepared, probes) : prepared;
 }
+
+const NO_PROBES: readonly PreparedQuery[] = [];
 
 /**
  * Plans a statement for each attempt to take its snapshot. takeSnapshot() starts a new attempt if
@@ -87,6 +91,8 @@ class Attempts {
   /** The join keys and index lookups of the latest attempt. */
   keys: JoinKeys | undefined;
   lookups: StatementLookups | undefined;
+  /** The probes that confirm the join keys, opened in the statement's snapshot. */
+  probes: readonly PreparedQuery[] = NO_PROBES;
   readonly #sql: string;
   readonly #deps: StatementDeps;
   /** The plan that the caller has passed in. Only the first attempt may use it. */
@@ -117,7 +123,27 @@ class Attempts {
     this.keys = mayProbe
       ? yield* readJoinKeys(whole, { open, pagesOf, memory, thresholds })
       : undefined;
-    return this.#readerOf(this.keys?.pruned ?? whole);
+    return this.keys ? this.#readerWithProbes(this.keys) : this.#readerOf(whole);
+  }
+
+  /** Like #readerOf() for a pruned statement, whose snapshot also serves its probes. */
+  #readerWithProbes({ pruned, probes }: JoinKeys): SnapshotReader<PreparedStatement> {
+    const deps = this.#deps;
+    const reader = this.#readerOf(pruned);
+    const scans = probes.map((planned) => ({
+      planned,
+      tables: tablesOf(planned, planned.plan),
+      lookups: undefined,
+    }));
+    const reads = scans.flatMap(({ planned, tables }) => readsOf(planned, tables, deps));
+    const open = (snapshot: TableSnapshot): PreparedStatement | undefined => {
+      const statement = reader.open(snapshot);
+      if (statement?.kind !== 'query') return statement;
+      const opened = openProbes(statement, scans, deps, snapshot);
+      this.probes = opened.probes;
+      return opened.statement;
+    };
+    return { ...reader, reads: sharedReads([...reader.reads, ...reads]), open };
   }
 
   /**

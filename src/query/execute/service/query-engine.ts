@@ -60,7 +60,7 @@ export class QueryEngine {
     request: StatementRequest,
     isBusy: boolean,
   ): PreparedStatement | Promise<PreparedStatement> {
-    const pagesOf = (probe: PreparedQuery) => this.pages.of(probe, request);
+    const pagesOf = (probe: PreparedQuery) => this.pages.ofProbe(probe, request);
     return this.preparer.prepare(request, { isBusy, pagesOf });
   }
 

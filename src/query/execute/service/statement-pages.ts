@@ -78,6 +78,8 @@ interface Running {
   readonly hasGivenUp: boolean;
   /** Present if the rows go to this local file. */
   readonly spoolPath?: string;
+  /** Set if only rows of the first snapshot are of use, so that it fails if its plan gives up. */
+  readonly needsSameSnapshot?: true;
 }
 
 /** Makes the result of a statement from the rows of its query, as INSERT and UNLOAD do. */
@@ -133,6 +135,16 @@ export class StatementPages {
     const watched = analysis?.watching(rows) ?? rows;
     const result = consume?.(watched) ?? watched;
     return analysis?.reportOn(result) ?? result;
+  }
+
+  /** Returns the pages of the probe of a join, which never runs again in another snapshot. */
+  ofProbe(prepared: PreparedQuery, request: StatementRequest): PageSource {
+    return this.#rowsOf(prepared, {
+      request,
+      analysis: undefined,
+      hasGivenUp: false,
+      needsSameSnapshot: true,
+    });
   }
 
   /** Writes the rows of a query to a local file. The only row of the result has their count. */
@@ -252,6 +264,7 @@ export class StatementPages {
    * already released its snapshot.
    */
   async #again({ planned, physical }: PreparedQuery, running: Running, signal: AbortSignal) {
+    if (running.needsSameSnapshot) throw new RunFailure('out-of-memory', 'the plan has given up');
     const isAlone = exchangesOf(physical).some(({ fragments }) => fragments[0]?.kind === 'subplan');
     assert(isAlone || !running.hasGivenUp, 'a plan for one worker does not give up');
     const next = await this.#reopen(planned, running, { signal, hasGivenUp: true, isAlone });
