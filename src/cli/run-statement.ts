@@ -106,22 +106,36 @@ function endWithConnection({ middlewareStack }: TimestreamQueryClient): void {
   );
 }
 
-/** Prints the member `Warning` of the responses to statements that add rows. The SDK would drop it. */
+/**
+ * Prints the member `Warning` of responses, which the SDK would drop, once for each statement. Only
+ * statements that add or group rows can have one.
+ */
 function printWarnings({ middlewareStack }: TimestreamQueryClient): void {
+  let printed: string | undefined;
   middlewareStack.add(
     (next) => async (args) => {
       const result = await next(args);
-      const { QueryString = '' } = args.input as QueryCommandInput;
-      if (!/\b(insert|merge)\s+into\b/i.test(QueryString)) return result;
+      const { QueryString = '', NextToken } = args.input as QueryCommandInput;
+      if (!/\b((insert|merge)\s+into|group)\b/i.test(QueryString)) return result;
+      if (NextToken === undefined) printed = undefined;
       const response = result.response as { statusCode: number; body: Readable | Uint8Array };
       if (response.statusCode !== 200) return result;
-      response.body = await buffer(response.body as Readable);
-      const { Warning } = JSON.parse(response.body.toString());
-      if (Warning !== undefined) process.stderr.write(`warning: ${Warning}\n`);
+      const body = await buffer(response.body as Readable);
+      response.body = body;
+      const warning = warningIn(body) ?? printed;
+      if (warning !== printed) process.stderr.write(`warning: ${warning}\n`);
+      printed = warning;
       return result;
     },
     { step: 'deserialize', priority: 'low', name: 'printWarnings' },
   );
+}
+
+/** The server sends the warning before the columns and rows, so those need not be parsed twice. */
+function warningIn(body: Buffer): string | undefined {
+  const end = body.indexOf(',"ColumnInfo":');
+  if (end < 0 || !body.subarray(0, end).includes('"Warning":')) return undefined;
+  return JSON.parse(`${body.toString('utf8', 0, end)}}`).Warning;
 }
 
 /** Also shows the position of the error in the statement. */

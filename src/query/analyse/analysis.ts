@@ -5,6 +5,9 @@ import type { SchemaLookup, TrinoSession } from './schema-lookup.ts';
 import type { ArgumentId, Column, ColumnId, CteId, ScanId } from './typed.ts';
 import type { SqlType } from './types.ts';
 
+/** Further warnings of a statement are dropped, because every page of its result repeats them. */
+const WARNINGS_MAX = 3;
+
 export class Analysis {
   /** It is replaced while the query of a view is analysed. */
   lookup: SchemaLookup;
@@ -20,6 +23,8 @@ export class Analysis {
   readonly repetitions = new Repetitions();
   /** The number of UNION, INTERSECT and EXCEPT that have been analysed. */
   setOperations = 0;
+  /** What the statement does that its sender may not expect, as sentences. */
+  warnings: readonly string[] | undefined;
   #columns = 0;
   #arguments = 0;
   #scans = 0;
@@ -46,6 +51,12 @@ export class Analysis {
 
   get lastColumn(): ColumnId {
     return this.#columns;
+  }
+
+  warn(text: string): void {
+    const { warnings = [] } = this;
+    if (warnings.length < WARNINGS_MAX && !warnings.includes(text))
+      this.warnings = [...warnings, text];
   }
 
   column(type: SqlType): Column {

@@ -94,6 +94,8 @@ export interface AnalysedQuery {
   readonly lastColumn: ColumnId;
   /** Parameters without a value. Only PrepareQuery accepts them. */
   readonly parameters: readonly StatementParameter[];
+  /** Present if the statement is valid, but probably does not mean what its sender intends. */
+  readonly warning?: string;
 }
 
 /** SHOW and DESCRIBE, which read no rows. */
@@ -232,9 +234,11 @@ function insertion(
 ): AnalysedStatement {
   const analysis = new Analysis(lookup);
   const sourceOf = (node: ast.Query) => query(node, lookup, 'table', analysis);
-  return statement.kind === 'insert'
-    ? analyseInsert(statement, targets, sourceOf, analysis)
-    : analyseCreateTableAs(statement, targets, sourceOf(statement.query), analysis);
+  if (statement.kind !== 'insert')
+    return analyseCreateTableAs(statement, targets, sourceOf(statement.query), analysis);
+  const insert = analyseInsert(statement, targets, sourceOf, analysis);
+  // The sub-queries of ON CONFLICT are analysed after the query, and may have added a warning.
+  return { ...insert, query: withWarning(insert.query, analysis) };
 }
 
 function databaseStatement(
@@ -320,7 +324,11 @@ function completed(
 ): AnalysedQuery {
   const parameters = inferParameters(relation, analysis.unbound);
   const { lastColumn } = analysis;
-  return { kind: 'query', relation, columns, lastColumn, parameters };
+  return withWarning({ kind: 'query', relation, columns, lastColumn, parameters }, analysis);
+}
+
+function withWarning(analysed: AnalysedQuery, { warnings }: Analysis): AnalysedQuery {
+  return warnings === undefined ? analysed : { ...analysed, warning: warnings.join(' ') };
 }
 
 function shownObjects(

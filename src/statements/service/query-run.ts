@@ -73,6 +73,8 @@ export interface RunFacts {
   /** Whether the statement changes a table or a database. */
   readonly isChange?: boolean;
   readonly bytesScanned: number;
+  /** The warning about the statement's text. A page may add one about what it has done. */
+  readonly warning?: string | undefined;
   /** Present if the client has asked for QueryInsights. */
   readonly insights?: ScanInsights;
 }

@@ -42,7 +42,7 @@ import {
 import type { PrepareOptions, ValidatedStatement } from '../validate-statement.ts';
 import { validateInSteps } from '../validate-statement.ts';
 import { OpenRuns } from './open-runs.ts';
-import { invalidToken, type QueryPage, QueryRun } from './query-run.ts';
+import { invalidToken, type QueryPage, QueryRun, type RunFacts } from './query-run.ts';
 
 /**
  * With a token the statement may be empty, for clients that do not repeat it. Only the same access
@@ -271,6 +271,7 @@ class Queries implements LocalQueryService {
       columns: isFixed ? started.result.columns : started.columns,
       isChange: !isFixed && started.isChange,
       bytesScanned: read?.bytesScanned ?? 0,
+      warning: warningOf(found),
       ...(request.insights && { insights: scanInsights(read?.reports() ?? [], nowNanos(clock)) }),
     };
     const run = new QueryRun(facts, {
@@ -319,7 +320,7 @@ class Queries implements LocalQueryService {
       columns,
       bytesScanned,
       rows: page.rows,
-      warning: page.warning,
+      warning: warningOn(page, facts),
       ...(page.release && { release: page.release }),
       nextToken:
         nextPage === undefined ? undefined : this.#tokens.issue({ queryId, page: nextPage }),
@@ -330,6 +331,21 @@ class Queries implements LocalQueryService {
         }),
     };
   }
+}
+
+function warningOf(prepared: PreparedStatement): string | undefined {
+  if (prepared.kind === 'query') return prepared.planned.query.warning;
+  if (prepared.kind === 'fixed') return prepared.warning;
+  return prepared.statement.kind === 'change' ? prepared.statement.query.warning : undefined;
+}
+
+/**
+ * Every page of a query has its warning, because a client may read only the first pages, or look only
+ * at the last. A statement that changes a table has all its warnings on the page with its result.
+ */
+function warningOn(page: QueryPage, { warning, isChange }: RunFacts): string | undefined {
+  if (warning === undefined || (isChange && page.nextPage !== undefined)) return page.warning;
+  return page.warning === undefined ? warning : `${warning} ${page.warning}`;
 }
 
 /**

@@ -57,7 +57,6 @@ export function query({ queries }: Needs<'queries'>): Handler {
     });
     return queryResponse(page, {
       RowEncoding: forwarded?.RowEncoding,
-      Warning: page.warning,
       QueryInsightsResponse: page.insights && renderQueryInsights(page.insights, context),
     });
   };
@@ -73,6 +72,7 @@ export function queryResponse(page: QueryResult, others: JsonObject = {}): Reply
   const members = {
     QueryId: page.queryId,
     NextToken: page.nextToken,
+    Warning: page.warning,
     QueryStatus: {
       ProgressPercentage: page.progressPercentage,
       CumulativeBytesScanned: page.bytesScanned,

@@ -120,7 +120,7 @@ export function tableReference(
   const view = lookup.view?.(database, table, where);
   if (view === undefined)
     return tableScan(lookUpTable(lookup, database, table, name.at), qualifier, query);
-  const outer = analysis.lookup;
+  const { lookup: outer, warnings } = analysis;
   analysis.lookup = view.lookup ?? outer;
   try {
     const { relation, fields } = derivedTable(view.query, { analysis }, { query, analyseQuery });
@@ -133,6 +133,8 @@ export function tableReference(
     throw analysisError(name.at, `${IN_VIEW} ${database}.${table} failed: ${reason}`);
   } finally {
     analysis.lookup = outer;
+    // The caller has not written the view's query, and may not be allowed to know it.
+    analysis.warnings = warnings;
   }
 }
 

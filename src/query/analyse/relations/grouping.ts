@@ -37,6 +37,7 @@ import type {
 import { BOOLEAN, displayType, hasTrait } from '../types.ts';
 import { ordinalOf } from './ordering.ts';
 import type { SelectItem } from './select-items.ts';
+import { warnOfShadowedAliases } from './shadowed-aliases.ts';
 import { isZoned, keyOf, representative } from './zoned-keys.ts';
 
 /** An expression's position and source text, for error messages. */
@@ -204,6 +205,7 @@ export function groupingSets(
   env: Environment,
   calls: CallCollector,
 ): Sets {
+  const namedColumns = new Map<string, Expression>();
   const key = (node: ast.Expression): Expression => {
     const ordinal = ordinalOf(node, items.length, 'GROUP BY');
     const item = ordinal === undefined ? aliasedItem(node, items, env) : items[ordinal];
@@ -212,6 +214,7 @@ export function groupingSets(
       env.analysis.repetitions.add(item.expression, 1, node.at);
     }
     const expression = item?.expression ?? analyseExpression(node, env);
+    if (!item && node.kind === 'identifier') namedColumns.set(node.name.toLowerCase(), expression);
     if (hasTrait(expression.type, 'comparable')) return expression;
     const type = displayType(expression.type);
     throw analysisError(
@@ -231,6 +234,8 @@ export function groupingSets(
     if (keys?.length === 1) for (const set of sets) set.push(...keys);
     else sets = sets.flatMap((set) => further.map((more) => [...set, ...more]));
   }
+  const canBeKey = (item: SelectItem) => !isStaged(item, calls);
+  warnOfShadowedAliases({ items, namedColumns, sets, canBeKey }, env.analysis);
   return groupBy.distinct ? withoutRepeats(sets) : sets;
 }
 
@@ -252,14 +257,14 @@ function aliasedItem(
 }
 
 /** Rejects an ordinal or an alias that refers to an aggregate or window call. */
-function checkPlain({ expression, at, text }: SelectItem, calls: CallCollector): void {
+function checkPlain(item: SelectItem, calls: CallCollector): void {
+  if (isStaged(item, calls)) throw misplacedCall(item.at, 'GROUP BY clause', item.text);
+}
+
+/** Whether an item has an aggregate, grouping or window call. */
+function isStaged({ expression }: SelectItem, calls: CallCollector): boolean {
   const staged = new Set([...calls.groupedColumns(), ...calls.windowColumns()]);
-  const isStaged = anyWithin(
-    expression,
-    (each) => each.kind === 'column' && staged.has(each.column),
-  );
-  if (!isStaged) return;
-  throw misplacedCall(at, 'GROUP BY clause', text);
+  return anyWithin(expression, (each) => each.kind === 'column' && staged.has(each.column));
 }
 
 function setsOf(element: ast.GroupingElement, key: (node: ast.Expression) => Expression): Sets {

@@ -100,7 +100,12 @@ export function openStatement(
   if (shown && explained === 'plan') {
     requestFromCaches(needs, snapshot, deps);
     snapshot.release();
-    return { kind: 'fixed', result: explainResult(explainLines(shown)), uses };
+    return {
+      kind: 'fixed',
+      result: explainResult(explainLines(shown)),
+      uses,
+      warning: query.warning,
+    };
   }
   const { fetch, pinObject, traffic } = claimNeeds(choice, snapshot, deps);
   return {

@@ -78,6 +78,8 @@ export interface FixedStatement {
   readonly uses: readonly Use[];
   /** Present if a fast path has computed the rows. */
   readonly fastPaths?: FastPaths;
+  /** The warning of the query that an EXPLAIN describes. */
+  readonly warning?: string | undefined;
 }
 
 /** The logical plan of a query, which may be part of an EXPLAIN, UNLOAD, INSERT or the like. */
@@ -142,7 +144,10 @@ export function* planInSteps(
   const [parameter] = queryOf(statement)?.parameters ?? [];
   if (parameter) throw validation(`The query has no value for its parameter @${parameter.name}`);
   const spooled = statement.kind === 'change' ? spoolSubqueries(statement.change) : undefined;
-  const query = statement.kind === 'change' ? spooled?.query : queryOf(statement);
+  const query =
+    statement.kind === 'change'
+      ? spooled && withWarningOf(statement.query, spooled.query)
+      : queryOf(statement);
   if (query === undefined) return { kind: 'other', statement, lookup, context };
   if (spooled ?? (statement.kind === 'insert' && statement.insertion.merge?.deletion)) {
     // Only DuckDB can write the result to a staging file.
@@ -183,6 +188,10 @@ export function* planInSteps(
     ...(spooled && { change: spooled.change }),
   };
   return lookup.usesPromql ? withMetrics(planned, planPromqlCalls(plan, lookup, context)) : planned;
+}
+
+function withWarningOf({ warning }: AnalysedQuery, query: AnalysedQuery): AnalysedQuery {
+  return warning === undefined ? query : { ...query, warning };
 }
 
 /** Plans a request of Prometheus's protocols as a query that has no SQL. */

@@ -12,7 +12,7 @@ export interface QueryResult {
   readonly rows: Uint8Array;
   /** To be called once the rows have been sent. */
   readonly release?: () => void;
-  /** For Trino clients, on the last page. */
+  /** It is on every page of a query, and on the last page of a statement that changes a table. */
   readonly warning?: string | undefined;
   readonly nextToken: string | undefined;
   readonly progressPercentage: number;

@@ -169,7 +169,7 @@ export class SmallQueries {
     });
     if (snapshot === undefined) return undefined;
     const { queryId, tiles, bytesScanned } = snapshot;
-    const { columns } = planned.query;
+    const { columns, warning } = planned.query;
     const plannedMs = clock.elapsedMs();
     let kept: KeptResult | undefined;
     try {
@@ -178,7 +178,7 @@ export class SmallQueries {
       if (page === undefined) return undefined;
       const { rows } = page;
       if (clientToken !== undefined) {
-        kept = { columnInfo: columnInfoJson(columns), rows: movableCopy([rows]) };
+        kept = { columnInfo: columnInfoJson(columns), rows: movableCopy([rows]), warning };
       }
       for (const path of snapshot.fastPaths) planned.fastPaths.recordUse(path);
       this.#count(planned, { rows: page.rowCount, bytesScanned, startMs, plannedMs });
@@ -186,6 +186,7 @@ export class SmallQueries {
         queryId,
         columns,
         rows,
+        warning,
         nextToken: undefined,
         progressPercentage: 100,
         bytesScanned,

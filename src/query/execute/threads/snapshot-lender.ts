@@ -154,8 +154,8 @@ export class SnapshotLender {
     const { snapshot, uses, bytesScanned, waiting } = loan;
     snapshot.release();
     if (result !== undefined) {
-      const { rows, columnInfo } = result;
-      this.#results.set(queryId, { rows, columnInfo, uses, bytesScanned });
+      const { rows, columnInfo, warning } = result;
+      this.#results.set(queryId, { rows, columnInfo, warning, uses, bytesScanned });
     }
     for (const wake of waiting) wake();
   }
@@ -173,10 +173,18 @@ export class SnapshotLender {
   resultOf(queryId: string, caller: Caller): QueryResult | undefined {
     const kept = this.#results.get(queryId);
     if (kept === undefined) return undefined;
-    const { rows, columnInfo, uses, bytesScanned } = kept;
+    const { rows, columnInfo, warning, uses, bytesScanned } = kept;
     for (const [action, resource] of uses) caller.require(action, resource);
     const columns = columnsOfInfo(JSON.parse(columnInfo) as ColumnInfo);
-    return { queryId, columns, rows, nextToken: undefined, progressPercentage: 100, bytesScanned };
+    return {
+      queryId,
+      columns,
+      rows,
+      warning,
+      nextToken: undefined,
+      progressPercentage: 100,
+      bytesScanned,
+    };
   }
 
   #entryOf(ref: TableRef, caller: Caller): TableEntry | undefined {

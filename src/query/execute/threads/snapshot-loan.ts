@@ -55,4 +55,5 @@ export interface KeptResult {
   readonly columnInfo: string;
   /** In the encoding of the Timestream API. */
   readonly rows: Uint8Array;
+  readonly warning?: string | undefined;
 }
