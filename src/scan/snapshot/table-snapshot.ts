@@ -257,7 +257,7 @@ export class TableSnapshot {
   track<T>(take: () => T): { readonly result: T; readonly taken: Iterable<Resource> } {
     const before = new Set(this.#held);
     const result = take();
-    return { result, taken: this.#held.difference(before) };
+    return { result, taken: [...this.#held].filter((each) => !before.has(each)) };
   }
 
   /** Releases hot rows or pins before the rest of the snapshot. */

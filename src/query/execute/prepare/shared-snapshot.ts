@@ -13,8 +13,12 @@ import { openStatement, type PlannedScans, type PreparedQuery } from './open-sta
 
 /** Returns one read for each scan id, which has all that the statement and its probes need. */
 export function sharedReads(reads: readonly TableRead[]): readonly TableRead[] {
-  const byScan = Map.groupBy(reads, ({ scanId }) => scanId);
-  return [...byScan.values()].map((same) => same.reduce(merged));
+  const byScan = new Map<number, TableRead>();
+  for (const read of reads) {
+    const known = byScan.get(read.scanId);
+    byScan.set(read.scanId, known === undefined ? read : merged(known, read));
+  }
+  return [...byScan.values()];
 }
 
 function merged(one: TableRead, other: TableRead): TableRead {
