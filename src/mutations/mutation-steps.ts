@@ -185,7 +185,7 @@ export class MutationSteps {
   }
 
   noteOutcome({ basis }: StepInput, outcome: StepOutcome): void {
-    this.#outcomes.set(basis, outcome);
+    this.#outcomes.set(basis, { ...outcome, written: trimmed(outcome.written) });
     for (const { object } of outcome.moved ?? []) this.#moved.add(object);
   }
 
@@ -472,7 +472,15 @@ function applyStep(
   }
   const change = { generations: [], removed, added, deleted, remainderOf };
   const after = removed.length === 0 ? tile : sealed(tile, change);
-  return { tile: after, rows, changed, remainderOf, moved };
+  return { tile: after, rows, changed: trimmed(changed), remainderOf, moved };
+}
+
+/**
+ * Returns a copy without spare capacity, for a list that is kept for each object until the commit.
+ * V8 reserves 17 elements for an array when the first one is pushed.
+ */
+function trimmed<T>(items: readonly T[]): readonly T[] {
+  return items.slice();
 }
 
 function tileDifference(
