@@ -340,8 +340,9 @@ function warningOf(prepared: PreparedStatement): string | undefined {
 }
 
 /**
- * Every page of a query has its warning, because a client may read only the first pages, or look only
- * at the last. A statement that changes a table has all its warnings on the page with its result.
+ * Every page of a query has its warning, because a client may read only the first pages, or look
+ * only at the last. A statement that changes a table has all its warnings on the page with its
+ * result.
  */
 function warningOn(page: QueryPage, { warning, isChange }: RunFacts): string | undefined {
   if (warning === undefined || (isChange && page.nextPage !== undefined)) return page.warning;

@@ -3,7 +3,7 @@
  * A *probe* is a small query that reads those keys before the statement is planned with them.
  * plan/join-keys.ts builds the probes, and prepare-statement.ts has this file run them:
  *
- *   probe ─► plan with the keys ─► snapshot ─► probe the snapshot ─► a new key? ─► plan without keys
+ *   probe ─► plan with the keys ─► snapshot ─► probe it ─► a new key? ─► plan without keys
  *
  * The first probe has a snapshot of its own, so the statement's snapshot may have a key that it has
  * not found, whose rows would be pruned wrongly. The second probe detects such a key. It must read
