@@ -106,18 +106,13 @@ function endWithConnection({ middlewareStack }: TimestreamQueryClient): void {
   );
 }
 
-/**
- * Prints the member `Warning` of responses, which the SDK would drop, once for each statement. Only
- * statements that add or group rows can have one.
- */
+/** Prints the member `Warning` of responses, which the SDK would drop, once for each statement. */
 function printWarnings({ middlewareStack }: TimestreamQueryClient): void {
   let printed: string | undefined;
   middlewareStack.add(
     (next) => async (args) => {
       const result = await next(args);
-      const { QueryString = '', NextToken } = args.input as QueryCommandInput;
-      if (!/\b((insert|merge)\s+into|group)\b/i.test(QueryString)) return result;
-      if (NextToken === undefined) printed = undefined;
+      if ((args.input as QueryCommandInput).NextToken === undefined) printed = undefined;
       const response = result.response as { statusCode: number; body: Readable | Uint8Array };
       if (response.statusCode !== 200) return result;
       const body = await buffer(response.body as Readable);

@@ -1,4 +1,4 @@
-/** Tests that the warning of a query reaches the clients that can show it. */
+/** Tests that the warning of a statement reaches the clients that can show it. */
 import { expect, test } from 'vitest';
 import { trinoCall } from '../../support/clients/trino-call.ts';
 import { sharedTessera } from '../../support/servers/shared-tessera.ts';
@@ -16,12 +16,24 @@ test('a Trino client gets the warning', async () => {
   expect(warnings).toMatchObject([{ message: expect.stringContaining("by the column 'n'") }]);
 });
 
-test('tessera query prints the warning once', async () => {
-  const { code, stderr } = await runCommand(['query', SQL, '--endpoint', server.url], {
+const query = (sql: string) =>
+  runCommand(['query', sql, '--endpoint', server.url], {
     AWS_ACCESS_KEY_ID: server.accessKeyId,
     AWS_SECRET_ACCESS_KEY: server.secretAccessKey,
     AWS_EC2_METADATA_DISABLED: 'true',
   });
+
+test('both clients get the warning of a statement that alters a table', async () => {
+  const shorten = (days: number) => `ALTER TABLE plant.brief SET PROPERTIES retention = ${days}d`;
+  await trinoCall(server, 'CREATE SCHEMA plant');
+  await trinoCall(server, 'CREATE TABLE plant.brief (time timestamp, host varchar, v double)');
+  const { warnings } = await trinoCall(server, shorten(30));
+  expect(warnings).toMatchObject([{ message: expect.stringContaining('are hidden now') }]);
+  expect((await query(shorten(3))).stderr).toMatch(/^warning: Rows from before .* are hidden now/);
+});
+
+test('tessera query prints the warning once', async () => {
+  const { code, stderr } = await query(SQL);
   expect(code, stderr).toBe(0);
   expect(stderr.match(/^warning: GROUP BY n groups by the column 'n'/gm)).toHaveLength(1);
 });
