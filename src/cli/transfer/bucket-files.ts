@@ -6,7 +6,12 @@ import { LRUCache } from 'lru-cache';
 import { joined } from '../../base/bytes/bytes.ts';
 import { IMPORT_BUCKET_FILES_MAX } from '../../base/limits/buckets.ts';
 import { FileError, type OpenFile } from '../../import/send/api.ts';
-import { BucketError, type BucketFile, type S3Buckets } from '../../substrate/buckets/api.ts';
+import {
+  BucketError,
+  type BucketFile,
+  FileChangedError,
+  type S3Buckets,
+} from '../../substrate/buckets/api.ts';
 import { MANIFEST_NAME } from './export-manifest.ts';
 import { usage } from './import-flags.ts';
 import {
@@ -161,7 +166,7 @@ export class BucketFiles implements InputFiles {
         chunks.push(chunk);
     } catch (error) {
       if (!(error instanceof BucketError)) throw error;
-      const isChanged = error.kind === 'no-file' || /PreconditionFailed/.test(error.message);
+      const isChanged = error.kind === 'no-file' || error instanceof FileChangedError;
       throw new FileError(
         isChanged
           ? `${path} has changed during the import.`

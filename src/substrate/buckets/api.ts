@@ -8,6 +8,7 @@ export {
   type BucketsOf,
   type ByteRange,
   type Encryption,
+  FileChangedError,
 } from './buckets.ts';
 export {
   type AdoptedFile,

@@ -36,8 +36,11 @@ export interface Buckets {
   find(bucket: string, key: string): Promise<BucketFile | undefined>;
   /** Files whose keys begin with `prefix`, in ascending order of their UTF-8 bytes. */
   list(bucket: string, prefix: string): AsyncIterable<BucketFile>;
-  /** Throws BucketError `no-file` if there is no such file. */
-  read(bucket: string, key: string, range?: ByteRange): AsyncIterable<Uint8Array>;
+  /**
+   * Throws BucketError `no-file` if there is no such file. With `etag`, all bytes are of that version
+   * of the file: the read throws FileChangedError instead of returning those of another one.
+   */
+  read(bucket: string, key: string, range?: ByteRange, etag?: string): AsyncIterable<Uint8Array>;
   /**
    * Resolves when the file is durable. Atomically replaces an existing file. Throws
    * NoEncryptionError if encryption is asked of a store that has none.
@@ -65,6 +68,13 @@ export class BucketError extends Error {
     super(message);
     this.name = 'BucketError';
     this.kind = kind;
+  }
+}
+
+/** The file no longer has the content that its reader has asked for. */
+export class FileChangedError extends BucketError {
+  constructor(bucket: string, key: string) {
+    super('refused', `The file s3://${bucket}/${key} has changed.`);
   }
 }
 

@@ -33,6 +33,7 @@ import {
   type ByteRange,
   type Encryption,
   encryptionOptionOf,
+  FileChangedError,
   NoEncryptionError,
 } from './buckets.ts';
 import { bytesOf } from './file-bytes.ts';
@@ -136,14 +137,26 @@ export class DirectoryBuckets implements Buckets {
     }
   }
 
-  async *read(bucket: string, key: string, range?: ByteRange): AsyncGenerator<Uint8Array> {
-    const file = await this.openFile(bucket, key);
+  async *read(
+    bucket: string,
+    key: string,
+    range?: ByteRange,
+    etag?: string,
+  ): AsyncGenerator<Uint8Array> {
+    const file = await this.#open(bucket, key);
     if (file === undefined) {
       await this.requireBucket(bucket);
       throw new BucketError('no-file', `There is no file s3://${bucket}/${key}.`);
     }
     try {
-      yield* file.read(range);
+      if (etag === undefined) return yield* file.read(range);
+      if (file.etag !== etag) throw new FileChangedError(bucket, key);
+      // A put leaves an open file as it is, but another program can write to it in the directory.
+      for await (const chunk of file.read(range)) {
+        if (await file.isModified()) throw new FileChangedError(bucket, key);
+        yield chunk;
+      }
+      if (await file.isModified()) throw new FileChangedError(bucket, key);
     } finally {
       await file.close();
     }
@@ -172,14 +185,22 @@ export class DirectoryBuckets implements Buckets {
 
   /** Opens a file, or returns undefined if it does not exist. The caller must close it. */
   async openFile(bucket: string, key: string): Promise<OpenFile | undefined> {
+    return await this.#open(bucket, key);
+  }
+
+  /** `isModified` tells whether the open file has been written to since it was opened. */
+  async #open(bucket: string, key: string) {
     const path = this.#path(bucket, key);
     return await this.#queue.run(path, async () => {
       const file = await this.#disk.open(path, 'read').catch(ifMissing);
       if (file === undefined) return undefined;
       try {
+        const modifiedMs = await file.modifiedMs();
         const note = await readFileMetadata(this.#disk, path, file);
+        const isModified = async () =>
+          (await file.size()) !== note.bytes || (await file.modifiedMs()) !== modifiedMs;
         const read = (range?: ByteRange) => bytesOf(file, range ?? { from: 0, until: note.bytes });
-        return { ...note, read, close: () => file.close() };
+        return { ...note, read, isModified, close: () => file.close() };
       } catch (error) {
         await file.close();
         throw error;

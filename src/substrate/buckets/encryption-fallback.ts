@@ -27,7 +27,7 @@ export function withEncryptionFallback(store: Buckets, warn: (bucket: string) =>
   return {
     find: (bucket, key) => store.find(bucket, key),
     list: (bucket, prefix) => store.list(bucket, prefix),
-    read: (bucket, key, range) => store.read(bucket, key, range),
+    read: (bucket, key, range, etag) => store.read(bucket, key, range, etag),
     put: put(store.put),
     putFile: put(store.putFile),
     delete: (bucket, key) => store.delete(bucket, key),

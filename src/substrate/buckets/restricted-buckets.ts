@@ -24,8 +24,13 @@ export class RestrictedBuckets implements Buckets {
     yield* this.#storeFor(bucket).list(bucket, prefix);
   }
 
-  async *read(bucket: string, key: string, range?: ByteRange): AsyncGenerator<Uint8Array> {
-    yield* this.#storeFor(bucket).read(bucket, key, range);
+  async *read(
+    bucket: string,
+    key: string,
+    range?: ByteRange,
+    etag?: string,
+  ): AsyncGenerator<Uint8Array> {
+    yield* this.#storeFor(bucket).read(bucket, key, range, etag);
   }
 
   async put(bucket: string, key: string, body: Uint8Array, encryption?: Encryption): Promise<void> {

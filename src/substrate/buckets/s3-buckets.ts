@@ -28,6 +28,7 @@ import {
   type ByteRange,
   type Encryption,
   encryptionOptionOf,
+  FileChangedError,
   NoEncryptionError,
 } from './buckets.ts';
 
@@ -38,6 +39,7 @@ export interface S3BucketsOptions {
   readonly timers: Timers;
 }
 
+const PRECONDITION_FAILED = 412;
 const NOT_IMPLEMENTED = 501;
 const MARK_BYTES = 12;
 
@@ -91,7 +93,6 @@ export class S3Buckets implements Buckets {
     }
   }
 
-  /** With `version`, which is the file's ETag, the read fails if the file has been replaced. */
   async *read(
     bucket: string,
     key: string,
@@ -108,7 +109,12 @@ export class S3Buckets implements Buckets {
         ...((range || at > 0) && { Range: `bytes=${at}-${range ? range.until - 1 : ''}` }),
         ...(etag !== undefined && { IfMatch: etag }),
       });
-      const { Body, ETag } = await this.#try(bucket, () => this.#requests.client.send(command));
+      const { Body, ETag } = await this.#requests
+        .try(() => this.#requests.client.send(command))
+        .catch((error: unknown) => {
+          const isChanged = errorStatusOf(error) === PRECONDITION_FAILED;
+          throw isChanged ? new FileChangedError(bucket, key) : failure(bucket, error);
+        });
       etag = ETag;
       try {
         for await (const chunk of Body as AsyncIterable<Uint8Array>) {

@@ -1,7 +1,12 @@
 /** Tests that every implementation of buckets has to pass. */
 import { describe, expect, it } from 'vitest';
 import { type Disk, writeWhole } from '../../../src/host/files/disk.ts';
-import type { BucketFile, Buckets, ByteRange } from '../../../src/substrate/buckets/api.ts';
+import {
+  type BucketFile,
+  type Buckets,
+  type ByteRange,
+  FileChangedError,
+} from '../../../src/substrate/buckets/api.ts';
 import { seededRandom } from '../seeded-random.ts';
 import { text } from './objects-contract.ts';
 
@@ -94,6 +99,18 @@ export function describeBuckets(name: string, create: () => Promise<BucketsUnder
       expect(await contentOf(buckets, bucket, 'k', { from: 8, until: 10 })).toBe('89');
     });
 
+    it('reads a file by its ETag only until it is replaced', async () => {
+      const { buckets, bucket } = await create();
+      await buckets.put(bucket, 'k', text('0123456789'));
+      const { etag } = (await buckets.find(bucket, 'k'))!;
+      const read = () => contentOf(buckets, bucket, 'k', { from: 8, until: 10 }, etag);
+      expect(await read()).toBe('89');
+      for (const other of ['abcdefghij', 'short']) {
+        await buckets.put(bucket, 'k', text(other));
+        await expect(read()).rejects.toThrow(FileChangedError);
+      }
+    });
+
     it('uploads a large file from disk, and keeps the source', async () => {
       const { buckets, bucket, disk, directory } = await create();
       const body = new Uint8Array(Buffer.alloc(9_000_000, seededRandom(7).bytes(1009)));
@@ -130,9 +147,10 @@ export async function contentOf(
   bucket: string,
   key: string,
   range?: ByteRange,
+  etag?: string,
 ): Promise<string> {
   const chunks: Uint8Array[] = [];
-  for await (const chunk of buckets.read(bucket, key, range)) chunks.push(chunk);
+  for await (const chunk of buckets.read(bucket, key, range, etag)) chunks.push(chunk);
   return Buffer.concat(chunks).toString();
 }
 
