@@ -22,6 +22,7 @@ export type {
   CsvConfiguration,
   LoadAttribute,
   LoadError,
+  LoadFile,
   LoadMapping,
   LoadModel,
   LoadPosition,

@@ -91,6 +91,13 @@ export interface LoadProgress {
   readonly bytesMetered: number;
 }
 
+/** A file of a task, as it was when the task started. */
+export interface LoadFile {
+  readonly key: string;
+  readonly etag: string;
+  readonly bytes: number;
+}
+
 /** A task's checkpoint: everything before it is stored or counted as a failure. */
 export interface LoadPosition {
   readonly key: string;
@@ -122,6 +129,11 @@ export interface BatchLoadEntry {
   readonly updatedMs: number;
   readonly status: BatchLoadStatus;
   readonly progress: LoadProgress;
+  /**
+   * The files to load, in key order. They are recorded before the first row is written, and dropped
+   * when the task finishes. Release 0.6.0 neither records nor reads them.
+   */
+  readonly files?: readonly LoadFile[];
   /** Absent before the first file. */
   readonly place?: LoadPosition;
   /** Errors collected for the report. Cleared when the task finishes. */
@@ -139,11 +151,11 @@ export interface CreateBatchLoad {
   readonly clientToken?: string;
 }
 
-/** A progress update for a task. `faults` are appended to the existing ones. */
+/** A progress update for a task. `faults` are appended, and without `files` the recorded ones stay. */
 export interface BatchLoadStep
   extends Pick<
     BatchLoadEntry,
-    'status' | 'progress' | 'place' | 'faults' | 'message' | 'resumableUntilMs'
+    'status' | 'progress' | 'files' | 'place' | 'faults' | 'message' | 'resumableUntilMs'
   > {}
 
 export function isFinished({ status }: Pick<BatchLoadEntry, 'status'>): boolean {

@@ -41,10 +41,11 @@ export function foldBatchLoads(loads: BatchLoads, operation: BatchLoadOperation)
       });
     }
     case 'batch-load-moved': {
-      const { message: _, resumableUntilMs: __, ...entry } = batchLoadOf(loads, id);
+      const { message: _, resumableUntilMs: __, files, ...entry } = batchLoadOf(loads, id);
       const { step, atMs } = operation;
       const errors = isFinished(step) ? [] : mergeLoadErrors(entry.faults, step.faults);
-      return loads.with(id, { ...entry, ...step, faults: errors, updatedMs: atMs });
+      const kept = files !== undefined && !isFinished(step) && { files };
+      return loads.with(id, { ...entry, ...kept, ...step, faults: errors, updatedMs: atMs });
     }
     case 'batch-load-forgotten':
       return loads.without(id);

@@ -8,17 +8,26 @@ import {
   type IngestWorld,
   newIngest,
 } from '../../../test/support/components/new-ingest.ts';
+import { contentOf } from '../../../test/support/contracts/buckets-contract.ts';
 import { FaultyDisk } from '../../../test/support/faults/faulty-disk.ts';
 import { seededRandom } from '../../../test/support/seeded-random.ts';
 import type { OperationDeps } from '../../api/timestream/operation.ts';
 import { OPERATIONS } from '../../api/timestream/operations/table.ts';
+import type { BatchLoadEntry } from '../../catalog/api.ts';
+import type { DiskFile } from '../../host/files/disk.ts';
 import { systemTimers } from '../../host/timers.ts';
-import { BucketError, type Buckets, DirectoryBuckets } from '../../substrate/buckets/api.ts';
+import {
+  BucketError,
+  type Buckets,
+  DirectoryBuckets,
+  withEncryptionFallback,
+} from '../../substrate/buckets/api.ts';
 import { BatchLoadScheduler, type BatchLoadSchedulerOptions } from './batch-load-scheduler.ts';
 
 const OLD_MS = START_MS - 400 * 86_400_000;
 
 let world: IngestWorld;
+let disk: FaultyDisk;
 let buckets: DirectoryBuckets;
 /** The clock that never jumps. */
 let elapsedMs = 0;
@@ -28,9 +37,10 @@ const sleep = async (ms: number) => {
 
 beforeEach(async () => {
   world = await newIngest();
+  disk = new FaultyDisk();
   buckets = await DirectoryBuckets.open({
     directory: '/buckets',
-    disk: new FaultyDisk(),
+    disk,
     random: seededRandom(1),
     hasCapacity: () => true,
   });
@@ -401,6 +411,135 @@ test('a file that is replaced while its bucket fails is not loaded any further',
   const { TaskStatus, ProgressReport } = await describeTask(id);
   expect([TaskStatus, ProgressReport.FileFailures]).toEqual(['FAILED', 1]);
   expect(world.rows()).toEqual([]);
+});
+
+describe('a task whose files change', () => {
+  const csv = (host: string, rows = 2) =>
+    `time,host,cpu\n${Array.from({ length: rows }, (_, i) => `${START_MS - i},${host},${i}\n`).join('')}`;
+  /** A file with this many rows is read in several chunks, and has several checkpoints. */
+  const MANY = 30_000;
+  const hosts = () => [...new Set(world.rows().map(({ host }) => host))].sort();
+
+  /** Returns the status of the task, and a line for each error in its report. */
+  async function outcome(id: string): Promise<readonly string[]> {
+    const { TaskStatus, ProgressReport } = await describeTask(id);
+    if (TaskStatus !== 'FAILED') return [TaskStatus];
+    const report = await contentOf(buckets, 'reports', `errors/${id}/error-report.json`);
+    const files: { fileName: string; errors: { reason: string }[] }[] =
+      JSON.parse(report).fileErrors;
+    expect(ProgressReport.FileFailures).toBe(files.length);
+    return files.flatMap(({ fileName, errors }) =>
+      errors.map(({ reason }) => `${fileName} ${/was (\w+)/.exec(reason)?.[1]}`),
+    );
+  }
+
+  /** Runs a task. `change` is called when it asks for a chunk of the rows of a file, from 0 on. */
+  async function runWith(key: string, chunk: number, change: () => Promise<void>) {
+    const id = await create(MULTI);
+    const changing: Buckets = {
+      ...withEncryptionFallback(buckets, () => {}),
+      async *read(...request) {
+        const isOfRows = request[1] === key && (request[2]?.from ?? 0) > 0;
+        let chunks = 0;
+        if (isOfRows && chunk === 0) await change();
+        for await (const bytes of buckets.read(...request)) {
+          yield bytes;
+          if (isOfRows && ++chunks === chunk) await change();
+        }
+      },
+    };
+    await newKeeper({ buckets: () => changing }).settle();
+    return await outcome(id);
+  }
+
+  /** Starts a task, and stops its process as soon as it has written rows and `isDue`. */
+  async function interrupt(isDue: (task: BatchLoadEntry) => boolean): Promise<string> {
+    const id = await create(MULTI);
+    const clock = { nowMs: () => world.clock.nowMs(), elapsedMs: () => (elapsedMs += 1000) };
+    const write: BatchLoadSchedulerOptions['ingest']['write'] = async (decoded, accountId) => {
+      const written = await world.ingest.write(decoded, accountId);
+      if (isDue(world.catalog.own.batchLoad(id))) void scheduler.stop();
+      return written;
+    };
+    const scheduler = newKeeper({ ingest: { write }, clock });
+    await scheduler.settle();
+    expect(await outcome(id)).toEqual(['IN_PROGRESS']);
+    return id;
+  }
+
+  test('does not read the rows of a new file with the header of the old one', async () => {
+    await put(csv('old'));
+    expect(await runWith('in/a.csv', 0, () => put(csv('new')))).toEqual(['in/a.csv replaced']);
+    expect(hosts()).toEqual([]);
+  });
+
+  test.each<[string, (file: DiskFile) => Promise<void>]>([
+    ['shortened', (file) => file.truncate(300_000)],
+    ['overwritten', (file) => file.write([Buffer.from(csv('new', MANY))], 0)],
+  ])('stops reading a file that is %s in its directory', async (_, change) => {
+    await put(csv('old', MANY));
+    const errors = await runWith('in/a.csv', 1, async () => {
+      const file = await disk.open('/buckets/files/in/a.csv', 'update');
+      await change(file);
+      await file.close();
+    });
+    expect(errors).toEqual(['in/a.csv replaced']);
+    expect(hosts()).toEqual(['old']);
+  });
+
+  test.each<[string, () => Promise<void>, string]>([
+    ['is added', () => put(csv('c'), 'in/c.csv'), 'in/c.csv added'],
+    ['grows after it has been loaded', () => put(csv('a', 3)), 'in/a.csv replaced'],
+    ['is deleted after it has been loaded', () => buckets.delete('files', 'in/a.csv'), 'SUCCEEDED'],
+    ['is uploaded again as it was', () => put(csv('b'), 'in/b.csv'), 'SUCCEEDED'],
+  ])('tells whether rows are missing if a file %s', async (_, change, expected) => {
+    for (const host of 'ab') await put(csv(host), `in/${host}.csv`);
+    expect(await runWith('in/b.csv', 0, change)).toEqual([expected]);
+    expect(world.rows()).toHaveLength(4);
+  });
+
+  test.each<[string, () => Promise<void>, string]>([
+    ['its file is deleted', () => buckets.delete('files', 'in/b.csv'), 'in/b.csv removed'],
+    ['its file is emptied', () => put('', 'in/b.csv'), 'in/b.csv replaced'],
+    ['its file is replaced', () => put(csv('new', MANY), 'in/b.csv'), 'in/b.csv replaced'],
+    ['a later file is deleted', () => buckets.delete('files', 'in/c.csv'), 'in/c.csv removed'],
+    ['an earlier file is replaced', () => put(csv('new')), 'in/a.csv replaced'],
+    ['an earlier file is added', () => put(csv('new'), 'in/0.csv'), 'in/0.csv added'],
+    [
+      'a loaded file is renamed, which an append-only table would store twice',
+      () => buckets.delete('files', 'in/a.csv').then(() => put(csv('a'), 'in/z.csv')),
+      'in/z.csv added',
+    ],
+  ])('fails after an interruption during which %s', async (_, change, expected) => {
+    for (const host of 'abc') await put(csv(host, host === 'b' ? MANY : 2), `in/${host}.csv`);
+    const id = await interrupt(({ place }) => place?.key === 'in/b.csv');
+    await change();
+    await newKeeper().settle();
+    expect(await outcome(id)).toEqual([expected]);
+    expect(hosts()).not.toContain('new');
+    expect(world.catalog.own.batchLoad(id)).not.toHaveProperty('files');
+  });
+
+  test('notices the replacement of a file whose stored rows are in no checkpoint yet', async () => {
+    await put(csv('old'));
+    const id = await interrupt(() => true);
+    await put(csv('new'));
+    await newKeeper().settle();
+    expect(await outcome(id)).toEqual(['in/a.csv replaced']);
+    expect(hosts()).toEqual(['old']);
+  });
+
+  test('misses the file at a position that release 0.6.0 has saved without a list', async () => {
+    await put(csv('b'), 'in/b.csv');
+    const id = await create(MULTI);
+    const { progress } = world.catalog.own.batchLoad(id);
+    const place = { key: 'in/a.csv', etag: 'gone', bytes: 14, lines: 1 };
+    const step = { status: 'IN_PROGRESS', progress, place, faults: [] } as const;
+    await world.catalog.own.updateBatchLoad(id, step);
+    await newKeeper().settle();
+    expect(await outcome(id)).toEqual(['in/a.csv removed']);
+    expect(hosts()).toEqual(['b']);
+  });
 });
 
 test('a task that has no room for ten minutes stops, and can be resumed for a day', async () => {

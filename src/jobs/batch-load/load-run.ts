@@ -6,6 +6,10 @@
  *
  * After a crash, the rows after the recorded position are written again. The records are identical,
  * so the version rule accepts them without duplicates, and they are counted once.
+ *
+ * That holds only if the files stay the same. The task therefore records their keys and ETags before
+ * it writes a row, and reads only those versions. At its end it lists the files again, and fails if
+ * there is content that it has not loaded.
  */
 
 import {
@@ -29,6 +33,7 @@ import {
   type AccountCatalog,
   type BatchLoadEntry,
   type BatchLoadStep,
+  type LoadFile,
   type LoadPosition,
   type LoadProgress,
   mergeLoadErrors,
@@ -44,9 +49,9 @@ import type { Ingest } from '../../ingest/api.ts';
 import { LoadStopped } from '../../ingest/api.ts';
 import {
   BucketError,
-  type BucketFile,
   type Buckets,
   type ByteRange,
+  FileChangedError,
 } from '../../substrate/buckets/api.ts';
 import { asUtf8, type FileHead, readHead, UTF_8 } from './file-head.ts';
 import { LoadLedger } from './load-ledger.ts';
@@ -77,6 +82,12 @@ export interface LoadDeps {
 }
 
 const REPLACED = 'The file was replaced while it was being loaded.';
+const REPLACED_LATER =
+  'The file was replaced after it had been read. Its new content is not loaded.';
+const REMOVED = 'The file was removed before it was loaded.';
+const ADDED = 'The file was added after the task had started, and is not loaded.';
+/** The lines under which the report lists the failure of a whole file. */
+const WHOLE_FILE = [1, 1] as const;
 /** The line position of a finished file. */
 const ALL_LINES = Number.MAX_SAFE_INTEGER;
 const NO_RECORDS = new Int32Array();
@@ -133,9 +144,12 @@ export class LoadRun {
   async #loadAll(): Promise<void> {
     try {
       await this.#checkpoint();
-      for (const file of await this.#filesLeft()) await this.#loadFile(file);
+      const files = this.#task.files ?? (await this.#recordFiles());
+      const { key: from } = this.#position ?? { key: '' };
+      for (const file of files) if (compareKeys(file.key, from) >= 0) await this.#loadFile(file);
       await this.#load.flush();
       await this.#checkpoint();
+      await this.#reportChanges(files);
     } catch (error) {
       // The rows that were read before the bucket failed are stored and counted.
       if (error instanceof BucketError) await this.#load.flush();
@@ -146,26 +160,69 @@ export class LoadRun {
     }
   }
 
-  /** The files that have not been read to their end. Those without content are left out. */
-  async #filesLeft(): Promise<readonly BucketFile[]> {
+  /** Lists the files that have content now, up to one more than a task may have. */
+  async #listFiles(): Promise<LoadFile[]> {
     const { bucketName, objectKeyPrefix = '' } = this.#source.dataSourceS3Configuration;
     this.#require('s3:ListBucket', bucketName, { prefix: objectKeyPrefix });
-    const files = await this.#withRetries(async () => {
-      const found: BucketFile[] = [];
-      for await (const file of this.#deps.buckets.list(bucketName, objectKeyPrefix)) {
-        if (file.bytes > 0) found.push(file);
+    return await this.#withRetries(async () => {
+      const found: LoadFile[] = [];
+      for await (const { key, etag, bytes } of this.#deps.buckets.list(
+        bucketName,
+        objectKeyPrefix,
+      )) {
+        if (bytes > 0) found.push({ key, etag, bytes });
         if (found.length > BATCH_LOAD_FILES_MAX) break;
       }
       return found;
     });
-    const error = filesError(files, `s3://${bucketName}/${objectKeyPrefix}`);
+  }
+
+  /** Decides which files the task loads, and saves them for the runs that resume it. */
+  async #recordFiles(): Promise<readonly LoadFile[]> {
+    const { bucketName, objectKeyPrefix = '' } = this.#source.dataSourceS3Configuration;
+    const listed = await this.#listFiles();
+    const error = filesError(listed, `s3://${bucketName}/${objectKeyPrefix}`);
     if (error !== undefined) throw new BucketError('refused', error);
-    const { key } = this.#position ?? { key: '' };
-    return files.filter((file) => Buffer.compare(Buffer.from(file.key), Buffer.from(key)) >= 0);
+    // A task of release 0.6.0 has a position but no list. If the file at that position has been
+    // removed or replaced, the list gets the version that the task has read, so that this is noticed.
+    const { place } = this.#task;
+    const isChanged =
+      place !== undefined &&
+      !listed.some(({ key, etag }) => key === place.key && etag === place.etag);
+    const files = isChanged
+      ? listed
+          .filter(({ key }) => key !== place.key)
+          .concat({ key: place.key, etag: place.etag, bytes: place.bytes })
+          .sort((a, b) => compareKeys(a.key, b.key))
+      : listed;
+    this.#signal.throwIfAborted();
+    await this.#move({ status: 'IN_PROGRESS', files, faults: [] });
+    return files;
+  }
+
+  /**
+   * Reports each file that has been added, or replaced after it was read. One that has been deleted
+   * after it was read is no error, because the table has all its rows.
+   */
+  async #reportChanges(recorded: readonly LoadFile[]): Promise<void> {
+    const present = await this.#listFiles().catch((error: unknown) => {
+      if (error instanceof BucketError && error.kind === 'no-bucket') return [];
+      throw error;
+    });
+    const { faults } = this.#deps.catalog.batchLoad(this.#task.id);
+    for (const { key, etag } of present) {
+      const before = recorded.find((file) => file.key === key);
+      const own = faults.filter(({ file }) => file === key);
+      if (before?.etag === etag || own.some(({ reason }) => reason === REPLACED)) continue;
+      // A file that has failed as a whole for another reason has been counted already.
+      if (!own.some(({ lines }) => lines[0]?.[0] === WHOLE_FILE[0]))
+        this.#ledger.totals.fileFailures++;
+      this.#ledger.errors.add(before === undefined ? ADDED : REPLACED_LATER, key, WHOLE_FILE);
+    }
   }
 
   /** Loads a file, or the rest of it. */
-  async #loadFile(file: BucketFile): Promise<void> {
+  async #loadFile(file: LoadFile): Promise<void> {
     const { key, etag } = file;
     const { bucketName } = this.#source.dataSourceS3Configuration;
     this.#require('s3:GetObject', `${bucketName}/${key}`);
@@ -179,7 +236,7 @@ export class LoadRun {
       const unloaded = await this.#withRetries(() =>
         unloadedFile(this.#deps.buckets, bucketName, key),
       );
-      const head = await this.#readUnchanged(file, () => this.#head(key, plan, unloaded));
+      const head = await this.#readUnchanged(file, () => this.#head(file, plan, unloaded));
       if (typeof head === 'string') return this.#giveUp(file, head);
       this.#position = before ?? { key, etag, bytes: head.bytes, lines: head.lines };
       if (before === undefined) this.#ledger.open.counts.bytesMetered += head.bytes;
@@ -192,15 +249,16 @@ export class LoadRun {
       this.#ledger.hold(this.#position, NO_RECORDS);
     } catch (error) {
       if (error instanceof DecompressionError) return this.#giveUp(file, error.message);
+      if (error instanceof FileChangedError) return this.#giveUp(file, REPLACED);
       if (!(error instanceof BucketError) || error.kind !== 'no-file') throw error;
-      this.#giveUp(file, 'The file was removed before it was loaded.');
+      this.#giveUp(file, REMOVED);
     }
   }
 
   /**
    * Runs a read of the file with retries. Returns an error message if the file has been replaced.
    */
-  async #readUnchanged<T>({ key, etag }: BucketFile, act: () => Promise<T>): Promise<T | string> {
+  async #readUnchanged<T>({ key, etag }: LoadFile, act: () => Promise<T>): Promise<T | string> {
     const { bucketName } = this.#source.dataSourceS3Configuration;
     return await this.#withRetries(async () => {
       const now = await this.#deps.buckets.find(bucketName, key);
@@ -209,12 +267,13 @@ export class LoadRun {
   }
 
   async #head(
-    key: string,
+    { key, etag }: LoadFile,
     plan: LoadPlan,
     unloaded: UnloadedFile | undefined,
   ): Promise<FileHead | string> {
     const { dataSourceS3Configuration: source, csvConfiguration: csv = {} } = this.#source;
-    const read = (range?: ByteRange) => this.#deps.buckets.read(source.bucketName, key, range);
+    const read = (range?: ByteRange) =>
+      this.#deps.buckets.read(source.bucketName, key, range, etag);
     const needed = sourcesOf(plan).filter((name) => !unloaded?.fixed.has(name));
     const isOpen = unloaded !== undefined && csv.escapeChar === undefined;
     const isEscaped = isOpen && (await escapesByBackslash(await plainContent(read)));
@@ -241,7 +300,7 @@ export class LoadRun {
   }
 
   async #readFrom(
-    { key, bytes: size }: BucketFile,
+    { key, etag, bytes: size }: LoadFile,
     head: FileHead,
     rows: ModelRows,
   ): Promise<undefined> {
@@ -251,7 +310,7 @@ export class LoadRun {
     const isPlain = head.encoding === UTF_8 && !head.isPacked;
     const from = isPlain ? place.bytes : 0;
     if (isPlain && from >= size) return undefined;
-    const stored = this.#deps.buckets.read(bucketName, key, { from, until: size });
+    const stored = this.#deps.buckets.read(bucketName, key, { from, until: size }, etag);
     const content = head.isPacked ? unpacked(stored) : stored;
     const reader = new CsvReader(head.format, isPlain ? place.lines : 0);
     for await (const chunk of this.#untilFailure(asUtf8(content, head.encoding), rows)) {
@@ -320,10 +379,10 @@ export class LoadRun {
     this.#position = { key, etag, bytes: end, lines: reader.lastLine };
   }
 
-  #giveUp({ key, etag, bytes }: BucketFile, reason: string): void {
+  #giveUp({ key, etag, bytes }: LoadFile, reason: string): void {
     const { counts, errors } = this.#ledger.open;
     counts.fileFailures++;
-    errors.push({ reason, lines: [1, 1] });
+    errors.push({ reason, lines: WHOLE_FILE });
     this.#position = { key, etag, bytes, lines: ALL_LINES };
     this.#ledger.hold(this.#position, NO_RECORDS);
   }
@@ -438,7 +497,12 @@ function isFinal(error: unknown): error is BucketError | ServiceError {
 
 const FINAL: ReadonlySet<string> = new Set(['ResourceNotFoundException', 'ValidationException']);
 
-function filesError(files: readonly BucketFile[], prefix: string): string | undefined {
+/** Compares keys in the order in which buckets list them. */
+function compareKeys(a: string, b: string): number {
+  return Buffer.compare(Buffer.from(a), Buffer.from(b));
+}
+
+function filesError(files: readonly LoadFile[], prefix: string): string | undefined {
   const bytes = files.reduce((sum, file) => sum + file.bytes, 0);
   const large = files.find((file) => file.bytes > BATCH_LOAD_FILE_BYTES_MAX);
   if (files.length === 0) return `There is no file with content at ${prefix}.`;
