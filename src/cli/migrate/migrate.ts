@@ -13,6 +13,7 @@ import { sumOf } from '../../base/numbers/arithmetic.ts';
 import { randomId } from '../../host/random-id.ts';
 import { printTarget } from '../client.ts';
 import type { TableName } from '../demo/write.ts';
+import { ensureDatabase } from '../ensure-database.ts';
 import { EXIT, exitWith } from '../exit.ts';
 import type { TimestreamFlags } from '../flags.ts';
 import { stagingBuckets } from '../transfer/bucket-inputs.ts';
@@ -25,10 +26,12 @@ import {
   describeQueries,
   holdsResults,
   inputTables,
+  type QueryPair,
   selectedQueries,
   writesTo,
 } from './copy-schedules.ts';
 import { type CopiedTable, copyTable } from './copy-table.ts';
+import { requireDistinctSides } from './distinct-sides.ts';
 import { printPlan } from './dry-run.ts';
 import { Fingerprint } from './fingerprint.ts';
 import { repeatRuns } from './repeat-runs.ts';
@@ -95,8 +98,10 @@ class Migration {
     if (!isDryRun) {
       printLines([`${selection.tables.length} tables are copied from ${source.server.url}.`]);
       printTarget(target.server);
-      for (const name of selection.databases) tags += await copyDatabase(name, sides);
+      await ensureDatabase(target.write, selection.databases[0]!);
     }
+    await requireDistinctSides(selection.databases[0]!, sides);
+    if (!isDryRun) for (const name of selection.databases) tags += await copyDatabase(name, sides);
     const startedMs = await target.nowMs();
     const queries = await selectedQueries(source, selection, remarks);
     const tables = await this.#copyTables(selection.tables, queries);
@@ -120,13 +125,33 @@ class Migration {
       );
     const appends = (query: ScheduledQueryDescription) =>
       [...tables].some(([name, table]) => writesTo(query, name) && table.evidence[0]!.isAppendOnly);
-    await repeatRuns(target, pairs, { startedMs, isCutOver, inputsOf, appends, remarks });
-    if (
-      !isCutOver &&
-      pairs.some((pair) => pair.source.State === 'ENABLED' && pair.target.State === 'DISABLED')
-    )
-      remarks.notes.push('Scheduled queries stay disabled until a run with --cut-over succeeds.');
+    const enabled = await repeatRuns(target, pairs, {
+      startedMs,
+      isCutOver,
+      inputsOf,
+      appends,
+      remarks,
+    });
+    this.#noteDisabled(
+      pairs.filter((pair) => pair.target.State === 'DISABLED' && !enabled.includes(pair)),
+    );
     return this.#conclude(evidence);
+  }
+
+  /** Names the scheduled queries that do not run on the target, and says how to change that. */
+  #noteDisabled(pairs: readonly QueryPair[]): void {
+    const { notes } = this.#remarks;
+    const namesIn = (state: ScheduledQueryDescription['State']) =>
+      pairs.flatMap(({ source }) => (source.State === state ? source.Name! : [])).sort();
+    const waiting = namesIn('ENABLED').join(', ');
+    if (waiting !== '')
+      notes.push(
+        `Scheduled queries stay disabled until a run with --cut-over succeeds: ${waiting}.`,
+      );
+    if (!this.#flags.cutOver) return;
+    const advice = 'To hand it over, enable it there and repeat the cut-over.';
+    for (const name of namesIn('DISABLED'))
+      notes.push(`Scheduled query ${name} stays disabled, as in the source. ${advice}`);
   }
 
   async #copyTables(names: readonly TableName[], queries: readonly ScheduledQueryDescription[]) {

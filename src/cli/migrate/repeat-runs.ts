@@ -31,20 +31,17 @@ export interface RepeatOptions extends Moment {
 
 const POLL_MS = { first: 10, max: 1000 };
 
+/** Resolves with the queries that it has enabled. */
 export async function repeatRuns(
   target: Side,
   pairs: readonly QueryPair[],
   options: RepeatOptions,
-): Promise<void> {
+): Promise<readonly QueryPair[]> {
   const { isCutOver, inputsOf, appends, remarks } = options;
   const repetitions: Repetition[] = [];
   for (const pair of pairs) {
     const { Name, State } = pair.source;
-    if (State === 'DISABLED' && pair.target.State === 'DISABLED') {
-      if (isCutOver)
-        remarks.notes.push(`Scheduled query ${Name} stays disabled, as in the source.`);
-      continue;
-    }
+    if (State === 'DISABLED' && pair.target.State === 'DISABLED') continue;
     if (appends(pair.source)) {
       const text = `Runs of ${Name} are not repeated, because its table is append-only.`;
       if (pair.target.State === 'ENABLED') remarks.notes.push(text);
@@ -89,7 +86,8 @@ export async function repeatRuns(
     return true;
   };
   // Further runs become due while a round lasts, up to the moment at which a query is enabled.
-  if ((await catchUp(repetitions)) && (await catchUp(disabled))) {
+  const isCaughtUp = (await catchUp(repetitions)) && (await catchUp(disabled));
+  if (isCaughtUp) {
     for (const { pair } of disabled) {
       const enabling = { ScheduledQueryArn: pair.target.Arn, State: 'ENABLED' } as const;
       await target.query.send(new UpdateScheduledQueryCommand(enabling));
@@ -99,6 +97,7 @@ export async function repeatRuns(
     await catchUp(disabled);
   }
   if (runs > 0) remarks.notes.push(`${numberText(runs)} runs of scheduled queries are repeated.`);
+  return isCaughtUp ? disabled.map(({ pair }) => pair) : [];
 }
 
 /** Waits for the end of a run. Resolves with the reason if it has failed. */

@@ -28,6 +28,8 @@ const origins = new WeakMap<object, ServerAddress>();
 
 export class Side {
   readonly server: ServerAddress;
+  /** Whether both APIs have the same address. */
+  readonly hasOneAddress: boolean;
   readonly query: TimestreamQueryClient;
   readonly write: TimestreamWriteClient;
   readonly usage: QueryUsage = { queries: 0, bytesScanned: 0, bytesMetered: 0 };
@@ -35,6 +37,7 @@ export class Side {
   /** The two APIs may have different addresses. */
   constructor(forWrites: ServerAddress, forQueries: ServerAddress) {
     this.server = forWrites;
+    this.hasOneAddress = forWrites.url === forQueries.url;
     this.query = queryClient(forQueries, ATTEMPTS);
     this.write = writeClient(forWrites, ATTEMPTS);
     this.watch(this.query);
