@@ -15,6 +15,7 @@ export { type Cell, CellDirectory, singleCell } from './cell-directory.ts';
 export { CellSecrets } from './cell-secrets.ts';
 export { type CellsJson, InvalidCells, parseCells } from './cells-file.ts';
 export { addressFor, type DiscoveryRequest } from './discovery.ts';
+export { mismatchedAddresses } from './mismatched-addresses.ts';
 export { AccountMove } from './move/account-move.ts';
 export { cellService } from './move/cell-service.ts';
 export { startMoveUpkeep } from './move/move-upkeep.ts';

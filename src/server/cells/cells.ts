@@ -6,7 +6,13 @@
 
 import { existsSync, mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { CellDirectory, InvalidCells, parseCells, singleCell } from '../../cells/api.ts';
+import {
+  CellDirectory,
+  InvalidCells,
+  mismatchedAddresses,
+  parseCells,
+  singleCell,
+} from '../../cells/api.ts';
 import type { Config } from '../../host/config/config.ts';
 import { followFiles, readText } from '../../host/files/followed-file.ts';
 import { nodeDisk } from '../../host/files/node-disk.ts';
@@ -32,6 +38,7 @@ export async function openCells(config: Config, logger: Logger): Promise<CellDir
   });
   const accept = (version: string) => {
     const map = readMap(version, { path, cell });
+    warnOfMismatches(map, config, logger);
     if (copy !== undefined) keepCopy(copy, version, logger);
     return map;
   };
@@ -57,6 +64,24 @@ export async function openCells(config: Config, logger: Logger): Promise<CellDir
     },
   });
   return cells;
+}
+
+function warnOfMismatches(
+  map: ReturnType<typeof parseCells>,
+  config: Config,
+  logger: Logger,
+): void {
+  const { cellsFile: path, cell, host, port } = config;
+  const scheme = config.tls === undefined ? 'http' : 'https';
+  const addresses = mismatchedAddresses(map, { cell, scheme, host, port });
+  if (addresses.length === 0) return;
+  logger.warn(
+    { path, addresses },
+    'the cells file has addresses with another scheme or port than this process. The SDK for ' +
+      'JavaScript keeps both after discovery, and most other SDKs keep the scheme, so they cannot ' +
+      'connect to these cells. Use one scheme and port everywhere, or give such clients the ' +
+      'address of their cell',
+  );
 }
 
 function keepCopy(path: string, text: string, logger: Logger): void {

@@ -1,0 +1,43 @@
+/**
+ * Finds the addresses of a cells file that some clients cannot use after discovering them at this
+ * process. The SDK for JavaScript keeps its own scheme and port, and most others keep their scheme
+ * (discovery.ts). Such a client gets a connection error that no server sees, so a process says
+ * beforehand which addresses are affected.
+ *
+ * This is no reason to refuse the file. It works for boto3, for clients that are given the address of
+ * their cell, and if a load balancer in front of the process has the right scheme and port.
+ */
+import type { CellMap } from './cell-directory.ts';
+
+/** A process that reads the file. */
+export interface DiscoveryListener {
+  /** Undefined if it only directs clients to their cells. */
+  readonly cell: string | undefined;
+  readonly scheme: 'http' | 'https';
+  readonly host: string;
+  /** 0 if the system chooses it, in which case ports are not compared. */
+  readonly port: number;
+}
+
+/** Returns a text such as `cells.cell2.query is http://10.0.0.2:9000` for each such address. */
+export function mismatchedAddresses({ cells }: CellMap, listener: DiscoveryListener): string[] {
+  // Clients reach a cell at its address in the file, which may be that of a gateway or a proxy.
+  const own = listener.cell === undefined ? undefined : cells.get(listener.cell)?.addresses;
+  return [...cells.values()].flatMap(({ name, addresses }) =>
+    (['ingest', 'query'] as const).flatMap((api) => {
+      const url = addresses?.[api];
+      if (url === undefined) return [];
+      const [from, to] = [own === undefined ? listener : partsOf(own[api]), partsOf(url)];
+      // With the same host, the client stays at this process, which forwards its requests or says
+      // that another cell serves the account.
+      const isReached = from.port === 0 || from.port === to.port || from.host === to.host;
+      return from.scheme === to.scheme && isReached ? [] : `cells.${name}.${api} is ${url.origin}`;
+    }),
+  );
+}
+
+function partsOf({ protocol, hostname, port }: URL): Omit<DiscoveryListener, 'cell'> {
+  const scheme = protocol === 'https:' ? 'https' : 'http';
+  const defaultPort = scheme === 'https' ? 443 : 80;
+  return { scheme, host: hostname.replace(/^\[|\]$/g, ''), port: Number(port) || defaultPort };
+}
