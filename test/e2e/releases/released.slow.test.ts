@@ -109,6 +109,18 @@ describe.each(versions)('version %s', (version) => {
       expect(stdout).toContain('A primary key can occur twice in k7.readings');
     });
 
+  // The server was killed while a task read the second of three files, which was then deleted.
+  if (version === 'load-files')
+    test('resumes a batch load with the files that it had recorded', async () => {
+      const [{ body }] = answers.calls as [Answers['calls'][number]];
+      const ProgressReport = { RecordsIngested: 4, FileFailures: 1 };
+      await expect
+        .poll(() => call('DescribeBatchLoadTask', body))
+        .toMatchObject({ BatchLoadTaskDescription: { TaskStatus: 'FAILED', ProgressReport } });
+      const { rows } = await ask('SELECT count(*) FROM released.loaded');
+      expect(rows).toEqual([{ Data: [{ ScalarValue: '4' }] }]);
+    });
+
   if (version === 'import-records')
     test('skips the rows of a file that it has imported, although they are gone', async () => {
       const file = join(server.dataDir, 'renamed.csv');
