@@ -4,7 +4,9 @@ import { type Action, Field } from '../manage/action-form.tsx';
 import type { Run } from '../query/run.ts';
 import { shapeOfTable } from '../query/table-chart.ts';
 import { linesOf } from '../results/chart-data.ts';
+import { queryTexts } from '../server/query.ts';
 import { noticeChanges } from '../server/schema.ts';
+import { minuteText } from '../times.ts';
 import { created } from './created.ts';
 import {
   type Charted,
@@ -16,9 +18,9 @@ import {
   DURATION_PATTERN,
   durationMs,
   firstDraft,
-  memoryOf,
   READING_AGE,
   textsOf,
+  watchedSinceMs,
 } from './draft.ts';
 import { Preview } from './preview.tsx';
 
@@ -43,7 +45,12 @@ export async function alertOf(run: Run): Promise<Action> {
   const charted = await chartedBy(expanded.sql, columns, (table) =>
     shapeOfTable(table).catch(() => ({ dimensions: [], measures: [], valueColumns: [] })),
   );
-  const draft = signal(firstDraft(charted, text, expanded.values));
+  // The server's clock may differ from the browser's, for example if it is a manual one.
+  const nowMs = await queryTexts('SELECT to_milliseconds(now())').then(
+    ([row]) => Number(row?.[0]),
+    () => Date.now(),
+  );
+  const draft = signal(firstDraft(charted, text, expanded.values, nowMs));
   return {
     service: 'query',
     operation: 'Query',
@@ -80,10 +87,12 @@ function AlertFields({
     const own = field === 'sql' && { condition: 'own' as const };
     draft.value = { ...draft.value, [field]: value, ...own };
   };
+  // The preview shows an alert that was created at the start of the range, which may be weeks ago.
+  const previewed = { ...now, createdMs: Math.min(now.createdMs, range.fromMs) };
   const request = {
     ...range,
-    statement: createStatement(charted, now),
-    sql,
+    statement: createStatement(charted, previewed),
+    sql: textsOf(charted, previewed).sql,
     severity: now.severity.trim(),
     everyMs: durationMs(now.every),
     forMs: durationMs(now.for || '0s'),
@@ -171,7 +180,7 @@ function ConditionFields({ charted, draft }: FieldsProps) {
           label="Silent for"
           value={silence}
           pattern={DURATION_PATTERN}
-          hint={`After ${memoryOf(silence)} of silence, a device is forgotten and its alert resolves.`}
+          hint={`It applies to every device with rows after ${minuteText(watchedSinceMs(draft.value))}, for as long as the table keeps them.`}
         />
       )}
       {table && (

@@ -4,6 +4,7 @@ import { expandMacros } from '../query/macros.ts';
 import { chartedBy, createStatement, type Draft, firstDraft, textsOf } from './draft.ts';
 
 const VALUES = { fromMs: 0, toMs: 1000, intervalMs: 10 };
+const NOW_MS = Date.parse('2026-03-21T08:30:15Z');
 const SHAPE: TableShape = {
   dimensions: ['room', 'Gerät'],
   measures: ['volts', 'Temp °C'],
@@ -13,7 +14,7 @@ const SHAPE: TableShape = {
 
 async function alert(text: string, changes: Partial<Draft> = {}, shape = SHAPE) {
   const charted = await chartedBy(expandMacros(text, VALUES).sql, ['Gerät'], async () => shape);
-  const draft = { ...firstDraft(charted, text, VALUES), ...changes };
+  const draft = { ...firstDraft(charted, text, VALUES, NOW_MS), ...changes };
   return { ...textsOf(charted, draft), statement: createStatement(charted, draft) };
 }
 
@@ -49,9 +50,17 @@ HAVING max_by(measure_value::double, time) > 0`,
   );
 });
 
-test('a device is remembered for longer than it may be silent', async () => {
-  const { sql } = await alert('SELECT * FROM plant.t', { condition: 'silent', silence: '10d' });
-  expect(sql).toMatch(/WHERE time > ago\(20d\).*HAVING max\(time\) < ago\(10d\)/s);
+test.each([
+  ['10m', '2026-03-14 08:30:00'],
+  ['10d', '2026-03-01 08:30:00'],
+  ['999999999d', '1970-01-01 00:00:00'],
+])('a silence of %s is noticed for all devices with rows after %s', async (silence, since) => {
+  const { sql } = await alert('SELECT * FROM plant.t', { condition: 'silent', silence });
+  expect(sql).toBe(`SELECT "Gerät", max(time) AS last_seen
+FROM plant.t
+WHERE time > TIMESTAMP '${since}'
+GROUP BY "Gerät"
+HAVING max(time) < ago(${silence})`);
 });
 
 test('a chart of PromQL becomes an instant query with a comparison', async () => {

@@ -8,7 +8,6 @@ import { columnText, quotedName, tablesIn } from '../../src/query/edit/api.ts';
 import { parseStatement, tokenize } from '../../src/query/parse/api.ts';
 import { conditionsOf, tableQuery } from '../delete/row-source.ts';
 import type { TableName } from '../details/address.ts';
-import { intervalText } from '../manage/schedule-window.ts';
 import { singleValueOf, type TableShape } from '../query/built.ts';
 import { expandMacros, type MacroValues } from '../query/macros.ts';
 import { nodesIn } from './as-of.ts';
@@ -40,6 +39,8 @@ export interface Draft {
   readonly grouping: string;
   readonly limit: string;
   readonly silence: string;
+  /** The time on the server's clock from which the alert is meant to exist. */
+  readonly createdMs: number;
   readonly database: string;
   readonly every: string;
   readonly for: string;
@@ -69,9 +70,14 @@ export function durationMs(text: string): number {
   return Number.parseInt(text, 10) * UNITS_MS[text.at(-1) as keyof typeof UNITS_MS];
 }
 
-/** Returns how far back the query for silent devices looks for the devices that exist. */
-export function memoryOf(silence: string): string {
-  return intervalText(Math.max(7 * UNITS_MS.d, 2 * durationMs(silence) || 0));
+/**
+ * Returns the time from which a device must have rows for its silence to be noticed. It is a fixed
+ * time. With one that moves, a dead device would drop out of the query, and its alert would resolve.
+ */
+export function watchedSinceMs({ createdMs, silence }: Draft): number {
+  const sinceMs = createdMs - Math.max(7 * UNITS_MS.d, 2 * durationMs(silence) || 0);
+  // The lower bound keeps the time valid whatever silence is typed.
+  return Math.max(0, Math.floor(sinceMs / UNITS_MS.m) * UNITS_MS.m);
 }
 
 /** `sql` is a valid query without macros, and `columns` are the names of its result columns. */
@@ -136,7 +142,12 @@ export function conditionsFor(charted: Charted): readonly Condition[] {
 }
 
 /** `text` is the charted query as it stands in the editor, with its macros. */
-export function firstDraft(charted: Charted, text: string, values: MacroValues): Draft {
+export function firstDraft(
+  charted: Charted,
+  text: string,
+  values: MacroValues,
+  nowMs: number,
+): Draft {
   const recent = text
     .replaceAll('$__timeFilter', 'time > ago(10m)')
     .replaceAll('$__timeFrom', 'to_milliseconds(ago(10m))')
@@ -150,6 +161,7 @@ export function firstDraft(charted: Charted, text: string, values: MacroValues):
     grouping: '0',
     limit: '0',
     silence: '10m',
+    createdMs: nowMs,
     database: charted.database,
     every: '1m',
     for: '5m',
@@ -217,7 +229,8 @@ function silenceAlert(charted: TableName & ChartedTable, draft: Draft, from: str
   const { table, shape, filters, groupings } = charted;
   const by = groupings[Number(draft.grouping)] ?? [];
   const time = columnText(shape.time ?? 'time');
-  const known = `${time} > ago(${memoryOf(draft.silence)})`;
+  const since = new Date(watchedSinceMs(draft)).toISOString().slice(0, 19).replace('T', ' ');
+  const known = `${time} > TIMESTAMP '${since}'`;
   const lines = grouped(by, `max(${time}) AS last_seen`, from, [known, ...filters]);
   return {
     name: `${table}_silent`,
