@@ -72,7 +72,8 @@ export function durationMs(text: string): number {
 
 /**
  * Returns the time from which a device must have rows for its silence to be noticed. It is a fixed
- * time. With one that moves, a dead device would drop out of the query, and its alert would resolve.
+ * time. With one that moves, a dead device would drop out of the query, and its alert would
+ * resolve.
  */
 export function watchedSinceMs({ createdMs, silence }: Draft): number {
   const sinceMs = createdMs - Math.max(7 * UNITS_MS.d, 2 * durationMs(silence) || 0);

@@ -4,8 +4,8 @@
  * (discovery.ts). Such a client gets a connection error that no server sees, so a process says
  * beforehand which addresses are affected.
  *
- * This is no reason to refuse the file. It works for boto3, for clients that are given the address of
- * their cell, and if a load balancer in front of the process has the right scheme and port.
+ * This is no reason to refuse the file. It works for boto3, for clients that are given the address
+ * of their cell, and if a load balancer in front of the process has the right scheme and port.
  */
 import type { CellMap } from './cell-directory.ts';
 

@@ -151,7 +151,9 @@ export interface CreateBatchLoad {
   readonly clientToken?: string;
 }
 
-/** A progress update for a task. `faults` are appended, and without `files` the recorded ones stay. */
+/**
+ * A progress update for a task. `faults` are appended, and without `files` the recorded ones stay.
+ */
 export interface BatchLoadStep
   extends Pick<
     BatchLoadEntry,

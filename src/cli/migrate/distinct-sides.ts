@@ -3,8 +3,8 @@
  *
  * The addresses cannot decide this. A server can have several, and an AWS profile can redirect the
  * Write API or the Query API alone. A restored backup, on the other hand, looks like its original.
- * If there is any doubt, a database of the target therefore gets a tag for a moment, and each of the
- * other connections is asked whether it sees that tag.
+ * If there is any doubt, a database of the target therefore gets a tag for a moment, and each of
+ * the other connections is asked whether it sees that tag.
  */
 import * as queries from '@aws-sdk/client-timestream-query';
 import {

@@ -7,9 +7,9 @@
  * After a crash, the rows after the recorded position are written again. The records are identical,
  * so the version rule accepts them without duplicates, and they are counted once.
  *
- * That holds only if the files stay the same. The task therefore records their keys and ETags before
- * it writes a row, and reads only those versions. At its end it lists the files again, and fails if
- * there is content that it has not loaded.
+ * That holds only if the files stay the same. The task therefore records their keys and ETags
+ * before it writes a row, and reads only those versions. At its end it lists the files again, and
+ * fails if there is content that it has not loaded.
  */
 
 import {
@@ -184,7 +184,8 @@ export class LoadRun {
     const error = filesError(listed, `s3://${bucketName}/${objectKeyPrefix}`);
     if (error !== undefined) throw new BucketError('refused', error);
     // A task of release 0.6.0 has a position but no list. If the file at that position has been
-    // removed or replaced, the list gets the version that the task has read, so that this is noticed.
+    // removed or replaced, the list gets the version that the task has read, so that this is
+    // noticed.
     const { place } = this.#task;
     const isChanged =
       place !== undefined &&

@@ -37,8 +37,9 @@ export interface Buckets {
   /** Files whose keys begin with `prefix`, in ascending order of their UTF-8 bytes. */
   list(bucket: string, prefix: string): AsyncIterable<BucketFile>;
   /**
-   * Throws BucketError `no-file` if there is no such file. With `etag`, all bytes are of that version
-   * of the file: the read throws FileChangedError instead of returning those of another one.
+   * Throws BucketError `no-file` if there is no such file. With `etag`, all bytes are of that
+   * version of the file: the read throws FileChangedError instead of returning those of another
+   * one.
    */
   read(bucket: string, key: string, range?: ByteRange, etag?: string): AsyncIterable<Uint8Array>;
   /**

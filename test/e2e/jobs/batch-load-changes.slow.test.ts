@@ -1,6 +1,7 @@
 /**
- * Tests batch loads into an append-only table from an external store whose files change. The store is
- * a second server behind a proxy, which lets a test act just before the task reads the rows of a file.
+ * Tests batch loads into an append-only table from an external store whose files change. The store
+ * is a second server behind a proxy, which lets a test act just before the task reads the rows of a
+ * file.
  */
 import { once } from 'node:events';
 import { createServer, request } from 'node:http';
@@ -55,7 +56,9 @@ async function put(key: string, host: string): Promise<void> {
   expect((await fetch(`${store.url}/files/${key}`, { method: 'PUT', body })).ok).toBe(true);
 }
 
-/** Loads the files a.csv and b.csv. Returns the status, the failed files and the rows of each host. */
+/**
+ * Loads the files a.csv and b.csv. Returns the status, the failed files and the rows of each host.
+ */
 async function load(table: string, change: () => Promise<void>) {
   const columns = '(time timestamp, host varchar, cpu double)';
   await rowsOf(server.query, `CREATE TABLE iot.${table} ${columns} WITH (append_only = true)`);

@@ -1,6 +1,6 @@
 /**
- * Tests that a migration never compares a server with itself, whichever of its addresses leads there.
- * A proxy stands in for an AWS profile or variable that redirects only one of the two APIs.
+ * Tests that a migration never compares a server with itself, whichever of its addresses leads
+ * there. A proxy stands in for an AWS profile or variable that redirects only one of the two APIs.
  */
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
