@@ -487,14 +487,14 @@ describe('a task whose files change', () => {
     expect(hosts()).toEqual(['old']);
   });
 
-  test.each<[string, () => Promise<void>, string]>([
-    ['is added', () => put(csv('c'), 'in/c.csv'), 'in/c.csv added'],
-    ['grows after it has been loaded', () => put(csv('a', 3)), 'in/a.csv replaced'],
-    ['is deleted after it has been loaded', () => buckets.delete('files', 'in/a.csv'), 'SUCCEEDED'],
-    ['is uploaded again as it was', () => put(csv('b'), 'in/b.csv'), 'SUCCEEDED'],
-  ])('tells whether rows are missing if a file %s', async (_, change, expected) => {
+  test.each<[string, () => Promise<void>]>([
+    ['is added', () => put(csv('c'), 'in/c.csv')],
+    ['grows after it has been loaded', () => put(csv('a', 3))],
+    ['is deleted after it has been loaded', () => buckets.delete('files', 'in/a.csv')],
+    ['is uploaded again as it was', () => put(csv('b'), 'in/b.csv')],
+  ])('loads the files as they were at its start if one %s', async (_, change) => {
     for (const host of 'ab') await put(csv(host), `in/${host}.csv`);
-    expect(await runWith('in/b.csv', 0, change)).toEqual([expected]);
+    expect(await runWith('in/b.csv', 0, change)).toEqual(['SUCCEEDED']);
     expect(world.rows()).toHaveLength(4);
   });
 
@@ -503,14 +503,10 @@ describe('a task whose files change', () => {
     ['its file is emptied', () => put('', 'in/b.csv'), 'in/b.csv replaced'],
     ['its file is replaced', () => put(csv('new', MANY), 'in/b.csv'), 'in/b.csv replaced'],
     ['a later file is deleted', () => buckets.delete('files', 'in/c.csv'), 'in/c.csv removed'],
-    ['an earlier file is replaced', () => put(csv('new')), 'in/a.csv replaced'],
-    ['an earlier file is added', () => put(csv('new'), 'in/0.csv'), 'in/0.csv added'],
-    [
-      'a loaded file is renamed, which an append-only table would store twice',
-      () => buckets.delete('files', 'in/a.csv').then(() => put(csv('a'), 'in/z.csv')),
-      'in/z.csv added',
-    ],
-  ])('fails after an interruption during which %s', async (_, change, expected) => {
+    ['an earlier file is replaced', () => put(csv('new')), 'SUCCEEDED'],
+    ['an earlier file is added', () => put(csv('new'), 'in/0.csv'), 'SUCCEEDED'],
+    ['a later file is added', () => put(csv('new'), 'in/z.csv'), 'SUCCEEDED'],
+  ])('loads no new content after an interruption during which %s', async (_, change, expected) => {
     for (const host of 'abc') await put(csv(host, host === 'b' ? MANY : 2), `in/${host}.csv`);
     const id = await interrupt(({ place }) => place?.key === 'in/b.csv');
     await change();

@@ -8,8 +8,7 @@
  * so the version rule accepts them without duplicates, and they are counted once.
  *
  * That holds only if the files stay the same. The task therefore records their keys and ETags
- * before it writes a row, and reads only those versions. At its end it lists the files again, and
- * fails if there is content that it has not loaded.
+ * before it writes a row, and reads only those versions.
  */
 
 import {
@@ -82,12 +81,7 @@ export interface LoadDeps {
 }
 
 const REPLACED = 'The file was replaced while it was being loaded.';
-const REPLACED_LATER =
-  'The file was replaced after it had been read. Its new content is not loaded.';
 const REMOVED = 'The file was removed before it was loaded.';
-const ADDED = 'The file was added after the task had started, and is not loaded.';
-/** The lines under which the report lists the failure of a whole file. */
-const WHOLE_FILE = [1, 1] as const;
 /** The line position of a finished file. */
 const ALL_LINES = Number.MAX_SAFE_INTEGER;
 const NO_RECORDS = new Int32Array();
@@ -149,7 +143,6 @@ export class LoadRun {
       for (const file of files) if (compareKeys(file.key, from) >= 0) await this.#loadFile(file);
       await this.#load.flush();
       await this.#checkpoint();
-      await this.#reportChanges(files);
     } catch (error) {
       // The rows that were read before the bucket failed are stored and counted.
       if (error instanceof BucketError) await this.#load.flush();
@@ -199,27 +192,6 @@ export class LoadRun {
     this.#signal.throwIfAborted();
     await this.#move({ status: 'IN_PROGRESS', files, faults: [] });
     return files;
-  }
-
-  /**
-   * Reports each file that has been added, or replaced after it was read. One that has been deleted
-   * after it was read is no error, because the table has all its rows.
-   */
-  async #reportChanges(recorded: readonly LoadFile[]): Promise<void> {
-    const present = await this.#listFiles().catch((error: unknown) => {
-      if (error instanceof BucketError && error.kind === 'no-bucket') return [];
-      throw error;
-    });
-    const { faults } = this.#deps.catalog.batchLoad(this.#task.id);
-    for (const { key, etag } of present) {
-      const before = recorded.find((file) => file.key === key);
-      const own = faults.filter(({ file }) => file === key);
-      if (before?.etag === etag || own.some(({ reason }) => reason === REPLACED)) continue;
-      // A file that has failed as a whole for another reason has been counted already.
-      if (!own.some(({ lines }) => lines[0]?.[0] === WHOLE_FILE[0]))
-        this.#ledger.totals.fileFailures++;
-      this.#ledger.errors.add(before === undefined ? ADDED : REPLACED_LATER, key, WHOLE_FILE);
-    }
   }
 
   /** Loads a file, or the rest of it. */
@@ -383,7 +355,7 @@ export class LoadRun {
   #giveUp({ key, etag, bytes }: LoadFile, reason: string): void {
     const { counts, errors } = this.#ledger.open;
     counts.fileFailures++;
-    errors.push({ reason, lines: WHOLE_FILE });
+    errors.push({ reason, lines: [1, 1] });
     this.#position = { key, etag, bytes, lines: ALL_LINES };
     this.#ledger.hold(this.#position, NO_RECORDS);
   }
