@@ -3,7 +3,7 @@
  * from queries at once, but expiry leaves the table alone for as long as deleted rows are kept.
  * Setting the former retention within that time brings them all back.
  *
- * The operation UpdateTable has no such pause, because Timestream defines it as a way to delete rows.
+ * The operation UpdateTable has no such pause, because in Timestream it is the way to delete rows.
  */
 
 import { isShorterRetention, retentionHorizonMs, type TableEntry } from '../../catalog/api.ts';
