@@ -118,8 +118,8 @@ export interface FoldedAccountOptions {
 export class FoldedAccount implements AccountCatalog {
   readonly accountId: string;
   readonly #options: FoldedAccountOptions;
-  #catalogState: CatalogState | undefined;
-  #state: AccountState | undefined;
+  /** The key is weak, or each idle account would keep an old version of the whole catalog. */
+  readonly #states = new WeakMap<CatalogState, AccountState>();
 
   constructor(options: FoldedAccountOptions) {
     this.accountId = options.accountId;
@@ -132,11 +132,12 @@ export class FoldedAccount implements AccountCatalog {
 
   get state(): AccountState {
     const catalogState = this.#options.state();
-    if (this.#state === undefined || catalogState !== this.#catalogState) {
-      this.#catalogState = catalogState;
-      this.#state = this.#accountStateIn(catalogState);
+    let state = this.#states.get(catalogState);
+    if (state === undefined) {
+      state = this.#accountStateIn(catalogState);
+      this.#states.set(catalogState, state);
     }
-    return this.#state;
+    return state;
   }
 
   findDatabase(name: string): DatabaseEntry | undefined {

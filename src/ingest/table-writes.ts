@@ -25,8 +25,8 @@ export class TableWrites {
   #isOutdated = false;
   #schema: TableSchema | undefined;
   #columnTypes: ColumnTypes | undefined;
-  #tiles: TileIndex | undefined;
-  #routes: TileRoutes | undefined;
+  /** The key is weak, or each idle table would keep an old version of the tiles of all tables. */
+  readonly #routes = new WeakMap<TileIndex, TileRoutes>();
   readonly #forms = new WeakMap<SeriesForm, AdmittedForm>();
   readonly #columns = new WeakMap<MeasureShape, Int32Array>();
   #lastShape: MeasureShape | undefined;
@@ -93,11 +93,12 @@ export class TableWrites {
   }
 
   routes(tiles: TileIndex): TileRoutes {
-    if (this.#routes === undefined || this.#tiles !== tiles) {
-      this.#tiles = tiles;
-      this.#routes = new TileRoutes(this.table, tiles);
+    let routes = this.#routes.get(tiles);
+    if (routes === undefined) {
+      routes = new TileRoutes(this.table, tiles);
+      this.#routes.set(tiles, routes);
     }
-    return this.#routes;
+    return routes;
   }
 }
 
