@@ -35,6 +35,7 @@ export { workerPoolMetrics } from './run/metrics.ts';
 export { WorkerPool, type WorkerPoolOptions } from './run/worker-pool.ts';
 export { timeoutError } from './service/client-errors.ts';
 export { ClientTokens, PageTokens } from './service/client-tokens.ts';
+export { EndedResults } from './service/ended-results.ts';
 export { type QueryMetrics, queryMetrics } from './service/metrics.ts';
 export type { ExecuteSql, OwnRead } from './service/query-engine.ts';
 export { QueryEngine } from './service/query-engine.ts';

@@ -1,5 +1,9 @@
 import { expect, it } from 'vitest';
-import { QUERIES_OPEN_MAX, QUERY_RETURN_MS_MAX } from '../../base/limits/query.ts';
+import {
+  QUERIES_OPEN_MAX,
+  QUERY_IDLE_MS_MAX,
+  QUERY_RETURN_MS_MAX,
+} from '../../base/limits/query.ts';
 import { OpenRuns } from './open-runs.ts';
 import { QueryRun } from './query-run.ts';
 
@@ -9,6 +13,8 @@ import { QueryRun } from './query-run.ts';
 class Bench {
   usage = { usedBytes: 0, limboBytes: 0 };
   nowMs = 0;
+  /** Returns the bytes that the runs report to the memory budget. */
+  bytes = (): number => 0;
   check = (): void => {};
   /** Functions that wait for a timer. */
   readonly waiting: (() => void)[] = [];
@@ -28,6 +34,11 @@ class Bench {
       },
     },
     logger: { warn: () => {} },
+    memoryBudget: {
+      add: ({ bytes }) => {
+        this.bytes = bytes;
+      },
+    },
   });
 }
 
@@ -115,6 +126,26 @@ it('queries that ended take no room of open ones and can still be asked', async 
   expect(all.every((run) => run.state === 'finished')).toBe(true);
   runs.makeSpace('1');
   expect(runs.get('Q0')).toBe(all[0]);
+});
+
+it('the last page of a query is freed when nobody has asked for it for an hour', async () => {
+  const bench = new Bench();
+  const finish = async (queryId: string, atMs: number) => {
+    bench.nowMs = atMs;
+    const run = newRun(queryId);
+    bench.runs.add(run);
+    bench.runs.enter(run);
+    await run.page(0, LIMITS, FOREVER);
+    bench.runs.leave(run);
+  };
+  await finish('ASKED', 1);
+  await finish('FORGOTTEN', 1);
+  const bytesOfTwo = bench.bytes();
+  bench.nowMs = QUERY_IDLE_MS_MAX;
+  bench.runs.get('ASKED');
+  await finish('NEW', 1.5 * QUERY_IDLE_MS_MAX);
+  expect(bench.bytes()).toBe(bytesOfTwo);
+  expect(bench.runs.get('ASKED')).toBeDefined();
 });
 
 it('a query that ended is forgotten when its client has nothing to ask with', async () => {

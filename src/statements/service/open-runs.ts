@@ -14,7 +14,6 @@
  * sealed. When writes are about to need that memory, idle queries expire too. Their clients get the
  * usual error for an expired token.
  */
-import { LRUCache } from 'lru-cache';
 import { Shares } from '../../base/concurrency/shares.ts';
 import { ServiceError } from '../../base/errors.ts';
 import {
@@ -24,23 +23,19 @@ import {
   RESULTS_HELD_PRESSURE,
   RESULTS_HELD_SHARE_MAX,
 } from '../../base/limits/memory.ts';
-import {
-  QUERIES_ENDED_BYTES_MAX,
-  QUERIES_OPEN_MAX,
-  QUERY_IDLE_MS_MAX,
-  QUERY_RETURN_MS_MAX,
-} from '../../base/limits/query.ts';
+import { QUERIES_OPEN_MAX, QUERY_RETURN_MS_MAX } from '../../base/limits/query.ts';
 import { sumOf } from '../../base/numbers/arithmetic.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Logger } from '../../host/logger.ts';
 import type { MemoryConsumers } from '../../host/memory/memory-budget.ts';
 import type { Timers } from '../../host/timers.ts';
 import type { MemoryStore } from '../../memory/api.ts';
+import { EndedResults } from '../../query/execute/api.ts';
 import type { RunningQuery } from '../show/present-rows.ts';
 import type { QueryRun, RunFacts } from './query-run.ts';
 
 /** Bytes that a run takes besides its last page, approximately. */
-const RUN_BYTES = 1024;
+const RUN_BYTES = 1536;
 
 export interface OpenRunsOptions {
   readonly memory: Pick<MemoryStore, 'usage'>;
@@ -59,21 +54,17 @@ export class OpenRuns {
   #waiting = 0;
   /** Stops the periodic check; undefined while no query is open. */
   #stopWatching: (() => void) | undefined;
-  readonly #ended = new LRUCache<string, QueryRun>({
-    maxSize: QUERIES_ENDED_BYTES_MAX,
-    sizeCalculation: (run) => RUN_BYTES + run.bytesHeld,
-    ttl: QUERY_IDLE_MS_MAX,
-    updateAgeOnGet: true,
-  });
+  readonly #ended: EndedResults<QueryRun>;
 
   constructor(options: OpenRunsOptions) {
     this.#options = options;
+    this.#ended = new EndedResults(options.clock, (run) => RUN_BYTES + run.bytesHeld);
     options.memoryBudget?.add({ name: 'open_results', bytes: () => this.#bytes(), isInHeap: true });
   }
 
   #bytes(): number {
     const openBytes = sumOf([...this.#open.values()], (run) => RUN_BYTES + run.bytesHeld);
-    return openBytes + this.#ended.calculatedSize;
+    return openBytes + this.#ended.bytes;
   }
 
   get(queryId: string): QueryRun | undefined {

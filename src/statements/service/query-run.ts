@@ -141,6 +141,8 @@ export class QueryRun {
     this.#stopLimit = () => {
       metrics.active.dec();
       stopTimer();
+      // The run is kept long after it has ended, and must not keep its timer.
+      this.#stopLimit = undefined;
     };
   }
 

@@ -8,10 +8,8 @@
  * any thread.
  */
 
-import { LRUCache } from 'lru-cache';
 import type { Caller } from '../../../base/caller.ts';
 import type { FastPath } from '../../../base/fast-paths.ts';
-import { QUERIES_ENDED_BYTES_MAX, QUERY_IDLE_MS_MAX } from '../../../base/limits/query.ts';
 import { sumOf } from '../../../base/numbers/arithmetic.ts';
 import type { TableEntry } from '../../../catalog/api.ts';
 import type { SlabFeed } from '../../../memory/api.ts';
@@ -29,6 +27,7 @@ import { CatalogLookup, type Use } from '../../resolve/catalog-lookup.ts';
 import { type ColumnInfo, columnsOfInfo } from '../../results/encoding/column-info.ts';
 import { lastValuesCover, takeSources } from '../prepare/scan-sources.ts';
 import type { ClientTokens } from '../service/client-tokens.ts';
+import { EndedResults } from '../service/ended-results.ts';
 import type { QueryResult } from '../service/query-result.ts';
 import type { PreparerOptions } from '../service/statement-preparer.ts';
 import type { KeptResult, LentSnapshot, SnapshotLoan, TableCopy } from './snapshot-loan.ts';
@@ -63,16 +62,15 @@ export class SnapshotLender {
   readonly #versions = new WeakMap<TableEntry, number>();
   #lastVersion = 0;
   readonly #loans = new Map<string, Loan>();
-  readonly #results = new LRUCache<string, KeptResult & QueryFacts>({
-    maxSize: QUERIES_ENDED_BYTES_MAX,
-    sizeCalculation: ({ rows, columnInfo }) => RESULT_BYTES + rows.length + columnInfo.length,
-    ttl: QUERY_IDLE_MS_MAX,
-    updateAgeOnGet: true,
-  });
+  readonly #results: EndedResults<KeptResult & QueryFacts>;
 
   constructor(options: LenderOptions) {
     this.#options = options;
-    const bytes = () => this.#results.calculatedSize;
+    this.#results = new EndedResults(
+      options.clock,
+      ({ rows, columnInfo }) => RESULT_BYTES + rows.length + columnInfo.length,
+    );
+    const bytes = () => this.#results.bytes;
     options.memoryBudget?.add({ name: 'open_results', bytes, isInHeap: true });
   }
 
