@@ -19,6 +19,7 @@ import { makeDataDir, runCommand, startTessera } from '../support/servers/tesser
 import { clockFlags, type Deployment, oneServer, threeZones } from './endurance/deployment.ts';
 import { DAY_MS, Fleet, ROUND_MS } from './endurance/fleet.ts';
 import { auditAlerts, createLargeWork, loadAndChange } from './endurance/large-work.ts';
+import { growthOf, type LiveMemory, liveMemoryOf } from './endurance/live-memory.ts';
 import { Visitor } from './endurance/visitor.ts';
 import { grown, mediansOf, takeVitals, type Vitals } from './endurance/vitals.ts';
 
@@ -55,6 +56,8 @@ test(`${name} endures at least ${DAYS_MIN} days`, {
 
   const startMs = performance.now();
   const steady: Vitals[] = [];
+  const processes = () => [...deployment.servers(), ...deployment.workers()];
+  const live = processes().map((): LiveMemory[] => []);
   let crashes = 0;
   const crash = async () => {
     // The delays spread the crashes over all parts of a round.
@@ -72,13 +75,21 @@ test(`${name} endures at least ${DAYS_MIN} days`, {
     console.log(`${name}: ${JSON.stringify(vitals)}`);
     progress = Math.min((performance.now() - startMs) / DURATION_MS, day / DAYS_MIN);
     if (progress >= 0.5 && day >= STEADY_DAY) steady.push(vitals);
+    if (progress < 0.5) continue;
+    for (const [at, each] of processes().entries())
+      live[at]!.push(await liveMemoryOf(each, directory));
   }
   await Promise.all([runDay(fleet), crash()]);
   await auditBackup(deployment, fleet, join(directory, 'restored'));
 
   expect(crashes).toBeGreaterThan(1);
   expect(visitor.moves).toBeGreaterThan(0);
+  const growth = live.flatMap((days, process) =>
+    growthOf(days).map((row) => ({ process, ...row })),
+  );
+  console.table(growth);
   if (!isSteadyInTheEnd) return;
+  expect(growth.filter(({ end, endMax }) => !(end <= endMax))).toEqual([]);
   const quarter = Math.ceil(steady.length / 4);
   const [first, last] = [mediansOf(steady.slice(0, quarter)), mediansOf(steady.slice(-quarter))];
   console.log(`${name}: ${fleet.acknowledged} rows, ${crashes} crashes, retries:`, fleet.errors);
@@ -89,8 +100,7 @@ test(`${name} endures at least ${DAYS_MIN} days`, {
   expect(last.diskMb).toBeGreaterThan(0);
   expect(last.retilings).toBeGreaterThan(first.retilings);
   expect(last.fragmentBytes > first.fragmentBytes).toBe(isCluster);
-  const processes = deployment.servers().length + deployment.workers().length;
-  expect(grown(first, last, processes)).toEqual([]);
+  expect(grown(first, last, processes().length)).toEqual([]);
 });
 
 async function runDay(fleet: Fleet): Promise<void> {

@@ -13,6 +13,7 @@ import { DistantStore } from '../../support/faults/distant-store.ts';
 import { CLUSTER_KEY, CLUSTER_ZONES, startCluster } from '../../support/servers/cluster.ts';
 import { newS3Account, type S3Account } from '../../support/servers/s3-server.ts';
 import { startTessera, type Tessera } from '../../support/servers/tessera.ts';
+import { probedEnvironment } from './live-memory.ts';
 
 /** Several parts may have the same name. */
 export type Part = readonly [name: string, bytes: number];
@@ -60,6 +61,7 @@ export const oneServer: StartDeployment = async (directory, nowMs, cell) => {
       dataDir: join(directory, 'data'),
       args: [...SETTINGS.split(' '), ...clockFlags(nowMs()), ...own],
       key: CLUSTER_KEY,
+      environment: probedEnvironment(directory),
       startMsMax: 120_000,
     });
   let server = await start();
@@ -77,7 +79,7 @@ export const oneServer: StartDeployment = async (directory, nowMs, cell) => {
   };
 };
 
-export const threeZones: StartDeployment = async (_directory, nowMs, cell) => {
+export const threeZones: StartDeployment = async (directory, nowMs, cell) => {
   const distant = await DistantStore.before(await newS3Account());
   const s3 = distant.account;
   await s3.newBucket('backups');
@@ -88,6 +90,7 @@ export const threeZones: StartDeployment = async (_directory, nowMs, cell) => {
   const cluster = await startCluster([...common, '--credentials-file', cell.keys], {
     s3,
     workers: WORKERS,
+    environment: probedEnvironment(directory),
     argsOf: (zone) => [
       ...clockFlags(nowMs()),
       ...cell.flags,

@@ -30,9 +30,7 @@ export async function takeVitals(deployment: Deployment, fleet: Fleet) {
   const total = (name: string) =>
     sumOf(lines, (line) => (line.startsWith(`${name} `) ? Number(line.split(' ')[1]) : 0));
   const stored = await deployment.stored();
-  const consumers = [...lines.join('\n').matchAll(CONSUMER)].map(
-    ([, name, bytes]): Part => [name!, Number(bytes)],
-  );
+  const consumers = consumersIn(lines.join('\n'));
   return {
     day: Math.floor((fleet.nowMs - fleet.startMs) / DAY_MS),
     residentMb: megabytes(total('tessera_process_resident_memory_bytes')),
@@ -51,6 +49,11 @@ export async function takeVitals(deployment: Deployment, fleet: Fleet) {
     ...breakdown('memory', consumers),
     ...breakdown('disk', stored),
   };
+}
+
+/** Returns the consumers of memory in a page of metrics. */
+export function consumersIn(page: string): readonly Part[] {
+  return [...page.matchAll(CONSUMER)].map(([, name, bytes]) => [name!, Number(bytes)]);
 }
 
 /** Adds up the parts of each name, in megabytes. They show where a total has grown. */
@@ -75,6 +78,6 @@ export function grown(start: Vitals, end: Vitals, processes: number): readonly s
   return names.filter((name) => !(end[name] <= start[name] * GROWTH_MAX + SLACK[name] * processes));
 }
 
-function median(values: readonly number[]): number {
+export function median(values: readonly number[]): number {
   return values.toSorted((a, b) => a - b)[values.length >> 1]!;
 }

@@ -55,6 +55,8 @@ export interface ClusterOptions {
   readonly natsMaxFile?: () => string;
   /** The object store, for a test that makes it fail. It ends with the cluster. */
   readonly s3?: S3Account;
+  /** Variables for every process of Tessera that is not started with its own. */
+  readonly environment?: NodeJS.ProcessEnv;
 }
 
 export async function startCluster(
@@ -143,6 +145,7 @@ export interface CommonPartsOptions {
   readonly natsHomes?: ReadonlyMap<Zone, string> | undefined;
   readonly natsMaxFile?: (() => string) | undefined;
   readonly s3?: S3Account | undefined;
+  readonly environment?: NodeJS.ProcessEnv | undefined;
   /** More lines for the configuration of each NATS server. */
   readonly natsSettings?: string;
 }
@@ -191,6 +194,7 @@ export async function startCommonParts(options: CommonPartsOptions = {}): Promis
     async startProcess(name, zone, args, own) {
       const started = await startTessera({
         key,
+        environment: options.environment ?? {},
         ...own,
         dataDir: join(directory, name),
         started: (pid) => network?.join(name, pid),
