@@ -1,18 +1,17 @@
 /**
  * Measures queries with empty caches, on objects in a store that is 30 ms and 80 MB/s away.
  *
- *   npm run bench -- cold [--objects 12] [--object-rows 1000000] [--duckdb PATH]
+ *   npm run bench -- cold [--objects 12] [--object-rows 1000000] [--alone] [--duckdb PATH]
+ *                         [--keep DIRECTORY]
  *
  * Each query runs on a new member. Its figures are those of a proxy before the store: requests,
- * bytes, and the longest sequence of requests that depend on each other. With `--duckdb`, DuckDB's
- * shell scans the same column of the same files through that proxy. It needs the httpfs extension,
- * which may be unsigned, as that of conda-forge is.
+ * bytes, and the longest sequence of requests that depend on each other. Unless `--alone` is given,
+ * DuckDB's shell scans the same column of the same files through that proxy. It is installed from
+ * conda-forge, and `--keep` keeps it. `--duckdb` names another one, which must have httpfs.
  */
-import { execFile } from 'node:child_process';
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { sumOf } from '../src/base/numbers/arithmetic.ts';
 import { readTail } from '../src/codecs/parquet/api.ts';
 import { nodeDisk } from '../src/host/files/node-disk.ts';
@@ -21,9 +20,10 @@ import { locateSummary } from '../src/magnetic/summary/read-summary.ts';
 import { bytesOf, roundTripsOf } from '../test/support/faults/distant-store.ts';
 import { ColdMember, DAY_MS, SILENT_DEVICE } from '../test/support/servers/cold-member.ts';
 import { startS3Server } from '../test/support/servers/s3-server.ts';
-import { type Figures, recordFigures } from './lib/figures.ts';
-import { numberFlag, textFlag } from './lib/flags.ts';
+import { type Figures, recordFigures, recordVersion } from './lib/figures.ts';
+import { numberFlag, switchFlag, textFlag } from './lib/flags.ts';
 import { describeMachine, median, quantile } from './lib/machine.ts';
+import { DuckDbShell } from './lib/peers/duckdb-shell.ts';
 
 const OBJECTS = numberFlag('objects', 12);
 const OBJECT_ROWS = numberFlag('object-rows', 1_000_000);
@@ -40,6 +40,10 @@ const STALL = { oneIn: 100, extraMs: 5000 };
 
 console.log(`machine   ${describeMachine()}`);
 const copies = mkdtempSync(join(tmpdir(), 'tessera-bench-'));
+const duckdb = switchFlag('alone')
+  ? undefined
+  : await DuckDbShell.install(textFlag('keep') ?? copies);
+if (duckdb) recordVersion('DuckDB with `httpfs`', duckdb.version);
 /** The files as the member that wrote them had them, from which the needs of scans are computed. */
 const wholeFiles: string[] = [];
 const member = await ColdMember.start(await startS3Server(), [
@@ -152,12 +156,12 @@ async function summaryBytes(path: string): Promise<number> {
 }
 
 async function measureLargeScan(keys: readonly string[], tableBytes: number): Promise<void> {
-  const duckdb = textFlag('duckdb');
   const times: [own: number, peer: number][] = [];
   for (let run = 0; run < 3; run++) {
     await member.restart({ flags: ['--disk-cache-limit', String(Math.floor(tableBytes / 3))] });
-    const ownMs = await timed(ONE_COLUMN);
+    const startMs = performance.now();
     const [[count] = []] = await member.sql(ONE_COLUMN);
+    const ownMs = performance.now() - startMs;
     const [prefix] = member.store.take()[0]!.path.split('/tiles/');
     const files = keys.map((key) => `'s3:/${prefix}/${key}'`);
     times.push([ownMs, duckdb ? await timeDuckDb(duckdb, files, count!) : Number.NaN]);
@@ -174,7 +178,7 @@ async function measureLargeScan(keys: readonly string[], tableBytes: number): Pr
 
 /** Resolves with the time of the query alone, as the shell reports it. */
 async function timeDuckDb(
-  program: string,
+  shell: DuckDbShell,
   files: readonly string[],
   expected: string,
 ): Promise<number> {
@@ -183,21 +187,7 @@ async function timeDuckDb(
     `CREATE SECRET (TYPE s3, ENDPOINT '${new URL(endpoint).host}', USE_SSL false, URL_STYLE 'path', ` +
     `REGION '${region}', KEY_ID '${credentials.accessKeyId}', SECRET '${credentials.secretAccessKey}')`;
   const query = ONE_COLUMN.replace('lab.hosts', `read_parquet([${files.join()}])`);
-  const commands = [
-    'SET autoinstall_known_extensions = false',
-    'LOAD httpfs',
-    secret,
-    '.timer on',
-    query,
-  ];
-  const args = [
-    '-unsigned',
-    '-csv',
-    '-noheader',
-    ...commands.flatMap((command) => ['-c', command]),
-  ];
-  const env = { ...process.env, AWS_EC2_METADATA_DISABLED: 'true' };
-  const { stdout } = await promisify(execFile)(program, args, { env });
+  const stdout = await shell.execute([secret, '.timer on', query]);
   if (!stdout.split(/\r?\n/).includes(expected)) throw new Error(`DuckDB answers ${stdout}`);
   return Number(/real ([\d.]+)/.exec(stdout)?.[1]) * 1000;
 }

@@ -229,7 +229,7 @@ async function measureObjects(
     queries,
     runs: RUNS,
   });
-  await reader.close();
+  reader.close();
   return { name: 'duckdb on objects', results };
 }
 
@@ -244,7 +244,7 @@ async function measureClickHouse(
   const results = await executeAll(chdb, CLICKHOUSE, { queries, runs: RUNS });
   const diskBytes = await chdb.diskBytes();
   await harness.stop();
-  return { name: `chdb ${chdb.version}`, load: { rowsPerSecond, diskBytes }, results };
+  return { name: `chdb ${CHDB.package.version}`, load: { rowsPerSecond, diskBytes }, results };
 }
 
 interface SqlSystem {

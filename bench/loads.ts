@@ -2,8 +2,8 @@
  * `npm run bench -- loads [FLAGS]`
  *
  * Loads a year of history from twelve files, copies it and updates one site in 40, beside
- * ClickHouse. A step of Tessera ends when its background work has. ClickHouse syncs its inserts,
- * and has the codecs that its manual recommends for time series. The results of both are compared.
+ * ClickHouse. A step of Tessera ends when its background work has. ClickHouse syncs its inserts.
+ * The results of both are compared.
  *
  *   --rows N,N…          20 million; several sizes show the growth
  *   --devices N,N…       2,000
@@ -12,14 +12,15 @@
  *   --order NAME         of the rows in the files: time, device or shuffled
  *   --only PATTERN       runs only these steps after the first
  *   --memory-limit SIZE  2G
- *   --alone              skips ClickHouse and the bare loop
+ *   --alone              skips ClickHouse
+ *   --bare               also times the least that a load has to do, as a loop in DuckDB
  *   --live               also measures writes and queries during an import
  *   --threshold          also compares both paths at the size from which the bulk writer is chosen
  *   --keep DIRECTORY     keeps the peer for later runs
  */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { recordFigures } from './lib/figures.ts';
+import { type Figures, recordFigures } from './lib/figures.ts';
 import { listFlag, switchFlag, textFlag } from './lib/flags.ts';
 import { Harness } from './lib/harness.ts';
 import {
@@ -28,6 +29,7 @@ import {
   peakMemoryBytes,
   writtenBytes,
 } from './lib/machine.ts';
+import { type Column, definitionsOf, stringType, timeColumn } from './lib/peers/clickhouse.ts';
 import { CHDB, EmbeddedPeer } from './lib/peers/embedded-peer.ts';
 import { type BenchServer, objectBytes } from './lib/server.ts';
 import {
@@ -77,10 +79,12 @@ async function compare(harness: Harness, history: History, firstSeconds: Map<str
   const peer = switchFlag('alone')
     ? undefined
     : await EmbeddedPeer.install(harness.directory, CHDB, textFlag('keep'));
-  if (peer !== undefined) {
-    await harness.start(peer);
+  if (peer !== undefined) await harness.start(peer);
+  if (switchFlag('bare'))
     console.log(`  bare loop        ${(await secondsOf(() => runBareLoop(history))).toFixed(1)} s`);
-  }
+  const fleet = `${history.devices.toLocaleString('en-US')} devices`;
+  const recordCosts = (cells: Figures['cells']) =>
+    recordFigures({ table: 'load costs', row: fleet, cells });
   const dataDir = join(harness.directory, 'data');
   const server = await startServer(dataDir);
   const use = () => [server.cpuSeconds(), childrenCpuSeconds(), writtenBytes(server.pid) / MIB];
@@ -90,11 +94,14 @@ async function compare(harness: Harness, history: History, firstSeconds: Map<str
     )) {
       const before = use();
       const seconds = await secondsOf(() => step.run().then(() => settle(server)));
-      const [own, client, written] = use().map((value, at) => (value - before[at]!).toFixed(0));
-      const kept =
-        step.name === 'import Parquet'
-          ? ` for ${(objectBytes(dataDir) / MIB).toFixed(0)} kept`
-          : '';
+      const used = use().map((value, at) => value - before[at]!);
+      const [own, client, written] = used.map((value) => value.toFixed(0));
+      let kept = '';
+      if (step.name === 'import Parquet') {
+        const keptMib = objectBytes(dataDir) / MIB;
+        kept = ` for ${keptMib.toFixed(0)} kept`;
+        recordCosts({ 'size, MiB': keptMib, 'write amplification': used[2]! / keptMib });
+      }
       const first = firstSeconds.get(step.name);
       firstSeconds.set(step.name, first ?? seconds);
       console.log(
@@ -104,7 +111,9 @@ async function compare(harness: Harness, history: History, firstSeconds: Map<str
           (first ? `; ${(seconds / first).toFixed(1)} times as long as at the first size` : ''),
       );
     }
-    console.log(`  peak memory      ${(peakMemoryBytes(server.pid) / MIB).toFixed(0)} MiB`);
+    const peakMib = peakMemoryBytes(server.pid) / MIB;
+    console.log(`  peak memory      ${peakMib.toFixed(0)} MiB`);
+    recordCosts({ 'peak memory, MiB': peakMib });
     if (switchFlag('live')) await measureLiveRequests(server, history);
     if (switchFlag('threshold')) await measureThreshold(server, source);
   } finally {
@@ -144,11 +153,24 @@ function stepsOf(server: BenchServer, dataDir: string, history: History): readon
 }
 
 function peerTable(table: string, history: History): string {
-  const types = { DOUBLE: 'Float64', BIGINT: 'Int64', VARCHAR: 'String' };
-  const columnOf = ({ name, type, hasNulls }: Measure) =>
-    `${name} ${hasNulls ? `Nullable(${types[type]})` : types[type]} CODEC(${type === 'BIGINT' ? 'Delta, ' : ''}ZSTD)`;
-  return `CREATE TABLE bench.${table} (time DateTime64(3, 'UTC') CODEC(Delta, ZSTD), device LowCardinality(String),
-      site LowCardinality(String), ${history.measures.map(columnOf).join(', ')})
+  const types = { DOUBLE: 'Float64', BIGINT: 'Int64' };
+  const columnOf = ({
+    name,
+    type,
+    hasNulls,
+    isCounter = false,
+    distinctValues = Infinity,
+  }: Measure): Column => {
+    const plain = type === 'VARCHAR' ? stringType(distinctValues) : types[type];
+    return { name, type: hasNulls ? `Nullable(${plain})` : plain, isSequence: isCounter };
+  };
+  const columns = [
+    timeColumn(3),
+    { name: 'device', type: stringType(history.devices) },
+    { name: 'site', type: 'LowCardinality(String)' },
+    ...history.measures.map(columnOf),
+  ];
+  return `CREATE TABLE bench.${table} (${definitionsOf(columns)})
     ENGINE = MergeTree PARTITION BY toYYYYMM(time) ORDER BY (device, time) SETTINGS fsync_after_insert = 1`;
 }
 

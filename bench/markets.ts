@@ -14,6 +14,7 @@ import { listFlag, textFlag } from './lib/flags.ts';
 import { Harness } from './lib/harness.ts';
 import { describeMachine, median } from './lib/machine.ts';
 import { objectFiles } from './lib/object-reader.ts';
+import { definitionsOf, selectFromFiles, stringType, timeColumn } from './lib/peers/clickhouse.ts';
 import { CHDB, EmbeddedPeer } from './lib/peers/embedded-peer.ts';
 import { Tessera } from './lib/tsbs/tessera.ts';
 import {
@@ -100,16 +101,10 @@ async function measureClickHouse(harness: Harness, dataDir: string) {
   await disableResultCaches(chdb);
   for (const [at, [table, measures]] of Object.entries(CLICKHOUSE_COLUMNS).entries()) {
     const files = `${dirname(objectFiles(dataDir)[at]![0]!)}/*.parquet`;
-    const columns = `time DateTime64(6, \\'UTC\\'), symbol LowCardinality(String), ${measures}`;
-    // ClickHouse's manual recommends these codecs for time series.
-    const compressed = measures.replaceAll(
-      /\w+64/g,
-      (type) => `${type} CODEC(${type === 'Int64' ? 'Delta, ' : ''}ZSTD)`,
-    );
+    const columns = [timeColumn(6), { name: 'symbol', type: stringType(SYMBOLS) }, ...measures];
     await chdb.executeSql(
-      `CREATE TABLE bench.${table} (time DateTime64(6, 'UTC') CODEC(Delta, ZSTD), ` +
-        `symbol LowCardinality(String), ${compressed}) ENGINE = MergeTree ORDER BY (symbol, time) ` +
-        `AS SELECT * FROM file('${files}', 'Parquet', '${columns}')`,
+      `CREATE TABLE bench.${table} (${definitionsOf(columns)}) ENGINE = MergeTree ` +
+        `ORDER BY (symbol, time) AS ${selectFromFiles(files, 'Parquet', columns)}`,
     );
     await chdb.executeSql(`OPTIMIZE TABLE bench.${table} FINAL`);
   }

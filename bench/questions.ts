@@ -16,10 +16,12 @@
  * it. `--keep` keeps its installation for later runs. The benchmark fails if a query fails or its
  * result differs from DuckDB's exact result.
  */
+import { recordVersion } from './lib/figures.ts';
 import { numberFlag, switchFlag, textFlag } from './lib/flags.ts';
 import { Harness, loadText } from './lib/harness.ts';
 import { writeResults } from './lib/json-file.ts';
 import { describeMachine } from './lib/machine.ts';
+import { DUCKDB_VERSION } from './lib/object-reader.ts';
 import { Random } from './lib/random.ts';
 import type { Measurement } from './questions/measure.ts';
 import { coldDuckDb, constrainedDuckDb, exactResults, warmClickHouse } from './questions/peers.ts';
@@ -52,6 +54,7 @@ await Harness.run(async (harness) => {
   const results = await compare(harness);
   printComparisons(states, results);
   recordComparisons(kind, results);
+  recordVersion('DuckDB', DUCKDB_VERSION);
   console.log(`load      ${loadText()} after the run, which took ${process.uptime().toFixed(0)} s`);
   const { rows } = workload.table;
   writeResults({ questions: { seed, table: kind, rows, questions: comparisonsJson(results) } });

@@ -1,5 +1,5 @@
 /** Passes the comparison of all systems to the published report. */
-import { recordFigures } from '../lib/figures.ts';
+import { recordFigures, recordVersion } from '../lib/figures.ts';
 import type { Comparison, Measured } from './report.ts';
 
 const TITLES: Readonly<Record<string, string>> = {
@@ -18,8 +18,7 @@ export function recordComparison({ tessera, peers }: Comparison): void {
       all.filter(({ name }) => name in TITLES).map((each) => [TITLES[each.name], figure(each)]),
     );
   const systems = [own, ...peers];
-  for (const { name, version } of systems)
-    recordFigures({ table: 'setup', row: name, cells: { 'measured with': version } });
+  for (const { name, version } of systems) recordVersion(TITLES[name] ?? name, version);
   for (const [row, { result }] of own.queries) {
     const msOf = ({ queries }: Measured) => queries.get(row)?.result.median_ms;
     const ratio = result.median_ms / Math.min(...peers.flatMap((peer) => msOf(peer) ?? []));

@@ -2,6 +2,7 @@
 import { dirname, join } from 'node:path';
 import type { Harness } from '../lib/harness.ts';
 import { objectFiles } from '../lib/object-reader.ts';
+import { definitionsOf, stringType, timeColumn } from '../lib/peers/clickhouse.ts';
 import { CHDB, EmbeddedPeer } from '../lib/peers/embedded-peer.ts';
 import { VictoriaMetrics } from '../lib/peers/victoria-metrics.ts';
 import { disableResultCaches } from '../questions/peers.ts';
@@ -26,18 +27,32 @@ export async function measureClickHouse(harness: Harness, scenario: Scenario): P
   return { name: 'ClickHouse', runs, bytes };
 }
 
-/** Loads the objects that Tessera wrote into one part, with Delta and ZSTD codecs. */
+/**
+ * Loads the objects that Tessera wrote into one part. The sort order serves filters on the first
+ * key, and a Bloom filter lets those on each other key skip granules.
+ */
 async function loadClickHouse(chdb: EmbeddedPeer, scenario: Scenario): Promise<void> {
-  const { keys } = scenario.workload;
-  const measures = scenario.workload.measures.map(({ name }) => name);
-  const columns = [
-    ...keys.map((name) => `${name} LowCardinality(String) CODEC(ZSTD)`),
-    "time DateTime64(3, 'UTC') CODEC(Delta, ZSTD)",
-    ...measures.map((name) => `${name} Float64 CODEC(Delta, ZSTD)`),
-  ];
+  const { workload } = scenario;
+  const keys = Object.keys(workload.keys);
+  const measures = workload.measures.map(({ name }) => name);
+  const columns = definitionsOf([
+    ...Object.entries(workload.keys).map(([name, values]) => ({
+      name,
+      type: stringType(values),
+    })),
+    timeColumn(3),
+    ...workload.measures.map(({ name, isCounter = false }) => ({
+      name,
+      type: 'Float64',
+      isSequence: isCounter,
+    })),
+  ]);
+  const indexes = keys
+    .slice(1)
+    .map((name) => `INDEX by_${name} ${name} TYPE bloom_filter GRANULARITY 1`);
   const files = `${dirname(objectFiles(tesseraData(scenario))[0]?.[0] ?? '')}/*.parquet`;
   for (const sql of [
-    `CREATE TABLE ${TABLE} (${columns}) ENGINE = MergeTree ORDER BY (${keys}, time)`,
+    `CREATE TABLE ${TABLE} (${columns}, ${indexes}) ENGINE = MergeTree ORDER BY (${keys}, time)`,
     `INSERT INTO ${TABLE} SELECT ${keys}, time, ${measures} FROM file('${files}', 'Parquet')`,
     `OPTIMIZE TABLE ${TABLE} FINAL`,
   ]) {

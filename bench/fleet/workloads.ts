@@ -29,6 +29,8 @@ export interface FleetQuery {
 interface Measure {
   readonly name: string;
   readonly decimals: number;
+  /** Whether it is a counter in all series or in many of them. */
+  readonly isCounter?: boolean;
   /** Returns the value without its decimal point. */
   digitsOf(series: number, counter: number, noise: number): number;
 }
@@ -36,8 +38,8 @@ interface Measure {
 export interface Workload {
   readonly intervalMs: number;
   readonly partitionKey: string;
-  /** The key columns, in ClickHouse's sort order. */
-  readonly keys: readonly string[];
+  /** The key columns, in ClickHouse's sort order, each with its number of values. */
+  readonly keys: Readonly<Record<string, number>>;
   readonly measures: readonly Measure[];
   /** Returns the measurement and tags. `suffix` marks a device that replaced another. */
   seriesKey(series: number, suffix: string): string;
@@ -47,6 +49,7 @@ export interface Workload {
 export const TABLE = 'bench.fleet';
 const METERS_PER_FEEDER = 100;
 const METRICS_PER_MACHINE = 100;
+const JOBS = 10;
 export const HOUR_MS = 3_600_000;
 
 const meterOf = (number: number): string => `m${String(number).padStart(7, '0')}`;
@@ -62,9 +65,9 @@ export function meters({ series }: Pick<Scope, 'series'>): Workload {
   return {
     intervalMs: 15 * 60_000,
     partitionKey: 'meter',
-    keys: ['meter', 'feeder'],
+    keys: { meter: series, feeder: feeders },
     measures: [
-      { name: 'kwh', decimals: 2, digitsOf: (_, counter) => counter },
+      { name: 'kwh', decimals: 2, isCounter: true, digitsOf: (_, counter) => counter },
       { name: 'volts', decimals: 1, digitsOf: (_, __, noise) => 2250 + noise },
     ],
     seriesKey: (number, suffix) =>
@@ -130,23 +133,25 @@ export function meters({ series }: Pick<Scope, 'series'>): Workload {
 }
 
 export function scrapes({ series }: Pick<Scope, 'series'>): Workload {
-  const machineOf = (run: number) => `host${pick(run, Math.ceil(series / METRICS_PER_MACHINE))}`;
+  const machines = Math.ceil(series / METRICS_PER_MACHINE);
+  const machineOf = (run: number) => `host${pick(run, machines)}`;
   const metricOf = (run: number) => `metric${pick(run, METRICS_PER_MACHINE)}`;
   return {
     intervalMs: 30_000,
     partitionKey: 'instance',
-    keys: ['measure_name', 'instance', 'job'],
+    keys: { measure_name: METRICS_PER_MACHINE, instance: machines, job: JOBS },
     measures: [
       {
         name: 'value',
         decimals: 0,
+        isCounter: true,
         // A third of the series are counters, a third gauges, and a third constant.
         digitsOf: (number, counter, noise) => [counter, noise, 1][number % 3]!,
       },
     ],
     seriesKey(number, suffix) {
       const machine = Math.floor(number / METRICS_PER_MACHINE);
-      return `metric${number % METRICS_PER_MACHINE},instance=host${machine}${suffix},job=job${machine % 10}`;
+      return `metric${number % METRICS_PER_MACHINE},instance=host${machine}${suffix},job=job${machine % JOBS}`;
     },
     queries: ({ fromMs }) => [
       {

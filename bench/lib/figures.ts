@@ -12,7 +12,18 @@ export interface Figures {
   readonly chart?: { readonly line: string; readonly ratios: readonly number[] } | undefined;
 }
 
+/** Throws if a figure for the report is NaN or infinite, which JSON would turn into an empty cell. */
 export function recordFigures(figures: Figures): void {
   const file = textFlag('figures');
-  if (file !== undefined) appendFileSync(file, `${JSON.stringify(figures)}\n`);
+  if (file === undefined) return;
+  const { table, row, cells, chart } = figures;
+  const values = [...Object.values(cells), ...(chart?.ratios ?? [])];
+  if (values.some((value) => typeof value === 'number' && !Number.isFinite(value)))
+    throw new Error(`the row "${row}" of the table "${table}" lacks a figure: ${values.join()}`);
+  appendFileSync(file, `${JSON.stringify(figures)}\n`);
+}
+
+/** Adds a row to the table that says what was measured. */
+export function recordVersion(row: string, version: string): void {
+  recordFigures({ table: 'setup', row, cells: { 'measured with': version } });
 }

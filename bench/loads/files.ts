@@ -10,6 +10,9 @@ export interface Measure {
   /** DuckDB's SQL for the value of row `i`, which is reading `tick` of its device. */
   readonly sql: string;
   readonly hasNulls?: boolean;
+  readonly isCounter?: boolean;
+  /** Only given for strings that have few values. */
+  readonly distinctValues?: number;
 }
 
 export interface History {
@@ -29,7 +32,7 @@ const READINGS: readonly Measure[] = [
   },
   { name: 'volts', type: 'DOUBLE', sql: 'round(228 + hash(i, 1) % 450 / 100, 2)' },
   { name: 'amps', type: 'DOUBLE', sql: 'round(hash(i, 2) % 4000 / 10, 1)' },
-  { name: 'pulses', type: 'BIGINT', sql: 'tick * 5 + hash(i, 3) % 5' },
+  { name: 'pulses', type: 'BIGINT', sql: 'tick * 5 + hash(i, 3) % 5', isCounter: true },
 ];
 
 export const TABLES: Readonly<Record<string, readonly Measure[]>> = {
@@ -40,6 +43,7 @@ export const TABLES: Readonly<Record<string, readonly Measure[]>> = {
       name: 'state',
       type: 'VARCHAR',
       sql: "['idle', 'running', 'blocked'][(1 + hash(i, 4) % 3)::INT]",
+      distinctValues: 3,
     },
     {
       name: 'job',

@@ -27,8 +27,15 @@ export function* marketLines(table: 'trades' | 'quotes', rows: number): Generato
 }
 
 export const CLICKHOUSE_COLUMNS = {
-  trades: 'price Float64, size Int64',
-  quotes: 'bid Float64, ask Float64, depth Int64',
+  trades: [
+    { name: 'price', type: 'Float64' },
+    { name: 'size', type: 'Int64' },
+  ],
+  quotes: [
+    { name: 'bid', type: 'Float64' },
+    { name: 'ask', type: 'Float64' },
+    { name: 'depth', type: 'Int64' },
+  ],
 };
 
 export interface MarketQuery {

@@ -45,21 +45,21 @@ export interface WebEvent {
 
 /** The columns with their ClickHouse types. The first three are dimensions. */
 export const EVENT_COLUMNS = [
-  'service LowCardinality(String)',
-  'region LowCardinality(String)',
-  'pod LowCardinality(String)',
-  'trace_id String',
-  'visitor String',
-  'url String',
-  'agent LowCardinality(String)',
-  'attributes String',
-  'status Int64',
-  'latency Float64',
-  'size Int64',
-  'error LowCardinality(Nullable(String))',
-  'message Nullable(String)',
-  'order_id Nullable(Int64)',
-  'referrer Nullable(String)',
+  { name: 'service', type: 'LowCardinality(String)' },
+  { name: 'region', type: 'LowCardinality(String)' },
+  { name: 'pod', type: 'LowCardinality(String)' },
+  { name: 'trace_id', type: 'String' },
+  { name: 'visitor', type: 'String' },
+  { name: 'url', type: 'String' },
+  { name: 'agent', type: 'LowCardinality(String)' },
+  { name: 'attributes', type: 'String' },
+  { name: 'status', type: 'Int64' },
+  { name: 'latency', type: 'Float64' },
+  { name: 'size', type: 'Int64' },
+  { name: 'error', type: 'LowCardinality(Nullable(String))' },
+  { name: 'message', type: 'Nullable(String)' },
+  { name: 'order_id', type: 'Nullable(Int64)' },
+  { name: 'referrer', type: 'Nullable(String)' },
 ];
 export const SECTIONS = ['products', 'search', 'cart', 'account', 'articles', 'checkout'];
 export const PLANS = ['free', 'team', 'business', 'enterprise'];

@@ -5,6 +5,7 @@ import { textFlag } from '../lib/flags.ts';
 import type { Harness } from '../lib/harness.ts';
 import { cpuMs } from '../lib/machine.ts';
 import { ObjectReader, objectFiles } from '../lib/object-reader.ts';
+import { definitionsOf, selectFromFiles, timeColumn } from '../lib/peers/clickhouse.ts';
 import { CHDB, EmbeddedPeer } from '../lib/peers/embedded-peer.ts';
 import { CLICKHOUSE, DUCKDB, EXACT } from './dialects.ts';
 import { type Measurement, measureAll, measureOnce, runAll, type SqlSystem } from './measure.ts';
@@ -47,11 +48,10 @@ async function withDuckDb<Result>(
     const execute: SqlSystem['execute'] = (sql) => reader.executeSql(sql);
     return await work({ dialect: dialect(reader.tables[0] ?? ''), execute, cpuMs });
   } finally {
-    await reader.close();
+    reader.close();
   }
 }
 
-/** Returns no measurements if chdb cannot be installed or loaded. */
 export async function warmClickHouse(
   harness: Harness,
   dataDir: string,
@@ -62,10 +62,10 @@ export async function warmClickHouse(
     await harness.start(chdb);
     await disableResultCaches(chdb);
     const directory = dirname(objectFiles(dataDir)[0]?.[0] ?? '');
-    const columns = ["time DateTime64(9, \\'UTC\\')", ...clickHouse.columns].join(', ');
+    const columns = [timeColumn(9), ...clickHouse.columns];
     await chdb.executeSql(
-      `CREATE TABLE bench.generated ENGINE = MergeTree ORDER BY (${clickHouse.orderBy}) ` +
-        `AS SELECT * FROM file('${directory}/*.parquet', 'Parquet', '${columns}')`,
+      `CREATE TABLE bench.generated (${definitionsOf(columns)}) ENGINE = MergeTree ` +
+        `ORDER BY (${clickHouse.orderBy}) AS ${selectFromFiles(`${directory}/*.parquet`, 'Parquet', columns)}`,
     );
     await chdb.executeSql('OPTIMIZE TABLE bench.generated FINAL');
     const system: SqlSystem = {
@@ -75,15 +75,12 @@ export async function warmClickHouse(
     };
     await runAll(system, queries);
     return await measureAll(system, queries);
-  } catch (error) {
-    if (harness.isInterrupted) throw error;
-    console.log(`skipped: chdb: ${error}`);
-    return [];
   } finally {
     await harness.stop();
   }
 }
 
+/** A query that is repeated must not be answered from what its earlier runs have found. */
 export async function disableResultCaches(chdb: EmbeddedPeer): Promise<void> {
   for (const name of ['use_query_cache', 'use_query_condition_cache']) {
     await chdb.executeSql(`SET ${name} = 0`);

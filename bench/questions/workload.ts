@@ -1,5 +1,6 @@
 /** A generated table with its queries, behind one interface for metrics and events. */
 import type { ComparisonRule } from '../lib/compare-results.ts';
+import type { Column } from '../lib/peers/clickhouse.ts';
 import type { Dialect } from './dialects.ts';
 import type { Phase, Timeline } from './timeline.ts';
 
@@ -14,5 +15,5 @@ export interface Workload {
   /** Yields line protocol. */
   readonly lines: (phase: Phase) => Iterable<string>;
   /** The column definitions other than `time`, and the sort key. */
-  readonly clickHouse: { readonly columns: readonly string[]; readonly orderBy: string };
+  readonly clickHouse: { readonly columns: readonly Column[]; readonly orderBy: string };
 }

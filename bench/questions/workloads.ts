@@ -1,9 +1,10 @@
 /** Generates the workload for each kind of table. */
+import { type Column, stringType } from '../lib/peers/clickhouse.ts';
 import type { Random } from '../lib/random.ts';
 import { randomEventQueries } from './event-queries.ts';
 import { EVENT_COLUMNS, eventLines, randomEventTable } from './event-table.ts';
 import { randomMetricQuery } from './metric-queries.ts';
-import { metricLines, randomMetricTable } from './metric-table.ts';
+import { type Measure, metricLines, randomMetricTable } from './metric-table.ts';
 import type { Workload } from './workload.ts';
 
 interface Size {
@@ -13,17 +14,27 @@ interface Size {
 }
 
 const CLICKHOUSE_TYPES = {
-  double: 'Nullable(Float64)',
-  bigint: 'Nullable(Int64)',
-  varchar: 'LowCardinality(Nullable(String))',
-  boolean: 'Nullable(Bool)',
+  double: 'Float64',
+  bigint: 'Int64',
+  varchar: 'String',
+  boolean: 'Bool',
 } as const;
+
+/** ClickHouse's manual advises against Nullable for a column that has a value in every row. */
+function columnOf({ name, type, form, share }: Measure): Column {
+  const values = share < 1 ? `Nullable(${CLICKHOUSE_TYPES[type]})` : CLICKHOUSE_TYPES[type];
+  return {
+    name,
+    type: type === 'varchar' ? `LowCardinality(${values})` : values,
+    isSequence: type === 'bigint' && form === 'level' && share === 1,
+  };
+}
 
 export function metricWorkload(random: Random, { rows, queries, untilMs }: Size): Workload {
   const table = randomMetricTable(random, rows, untilMs);
   const columns = [
-    ...table.dimensions.map(({ name }) => `${name} LowCardinality(String)`),
-    ...table.measures.map(({ name, type }) => `${name} ${CLICKHOUSE_TYPES[type]}`),
+    ...table.dimensions.map(({ name, values }) => ({ name, type: stringType(values) })),
+    ...table.measures.map(columnOf),
   ];
   return {
     table,

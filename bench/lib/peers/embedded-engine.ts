@@ -1,13 +1,23 @@
 /**
  * Hosts an embedded engine in a child process. EmbeddedPeer starts it with three arguments:
  * `duckdb` or `chdb`, the file from which the package is resolved, and the data directory. Each
- * request message gets one response. Timing happens in this process, so that it excludes IPC.
+ * request message gets one response, and the first message is the version of the engine.
+ * Timing happens in this process, so that it excludes IPC.
  */
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { directoryBytes } from '../directory-size.ts';
 import { cpuMs } from '../machine.ts';
 import { CSV_COLUMNS } from '../tsbs/formats.ts';
 import { digestOf, type ResultDigest } from '../tsbs/system.ts';
+import {
+  type Column,
+  definitionsOf,
+  SERVER_CONFIGURATION,
+  SESSION_SETTINGS,
+  selectFromFiles,
+  timeColumn,
+} from './clickhouse.ts';
 import { requireFrom } from './packages.ts';
 
 export type EngineRequest =
@@ -36,6 +46,7 @@ interface Table {
 const NO_ROWS: Table = { columns: [], rows: [] };
 
 interface Engine {
+  readonly version: string;
   load(file: string): Promise<void>;
   settle(): Promise<void>;
   bytes(): Promise<number>;
@@ -48,6 +59,7 @@ interface DuckDbConnection {
 }
 
 interface DuckDbApi {
+  version(): string;
   readonly DuckDBInstance: {
     create(file: string): Promise<{ connect(): Promise<DuckDbConnection> }>;
   };
@@ -56,26 +68,33 @@ interface DuckDbApi {
 interface ChdbApi {
   readonly Session: new (
     directory: string,
+    options: { readonly connectionArgs: readonly string[] },
   ) => {
     query(sql: string, format?: string): string;
   };
 }
 
-const columns = (text: string, double: string, time: string): string =>
-  CSV_COLUMNS.map((name) => {
-    if (name === 'time') return `${name} ${time}`;
-    return `${name} ${name.startsWith('usage_') ? double : text}`;
-  }).join(', ');
+const isMeasure = (name: string): boolean => name.startsWith('usage_');
+
+const DUCKDB_COLUMNS = CSV_COLUMNS.map((name) =>
+  name === 'time' ? 'time TIMESTAMP' : `${name} ${isMeasure(name) ? 'DOUBLE' : 'VARCHAR'}`,
+).join(', ');
+
+const CLICKHOUSE_COLUMNS = CSV_COLUMNS.map(
+  (name): Column =>
+    name === 'time'
+      ? timeColumn(3)
+      : { name, type: isMeasure(name) ? 'Float64' : 'LowCardinality(String)' },
+);
 
 const ENGINES: Readonly<Record<string, (from: string, directory: string) => Promise<Engine>>> = {
   async duckdb(from, directory) {
-    const { DuckDBInstance } = requireFrom<DuckDbApi>(from, '@duckdb/node-api');
+    const { DuckDBInstance, version } = requireFrom<DuckDbApi>(from, '@duckdb/node-api');
     const instance = await DuckDBInstance.create(join(directory, 'cpu.duckdb'));
     const connection = await instance.connect();
-    await connection.run(
-      `CREATE TABLE IF NOT EXISTS cpu (${columns('VARCHAR', 'DOUBLE', 'TIMESTAMP')})`,
-    );
+    await connection.run(`CREATE TABLE IF NOT EXISTS cpu (${DUCKDB_COLUMNS})`);
     return {
+      version: version().replace(/^v/, ''),
       async load(file) {
         await connection.run(`COPY cpu FROM '${file}' (FORMAT csv, HEADER false)`);
       },
@@ -91,17 +110,20 @@ const ENGINES: Readonly<Record<string, (from: string, directory: string) => Prom
   },
   chdb(from, directory) {
     const { Session } = requireFrom<ChdbApi>(from, 'chdb');
-    const session = new Session(directory);
-    const types = columns('LowCardinality(String)', 'Float64', "DateTime64(3, 'UTC')");
+    const configuration = join(directory, 'clickhouse.xml');
+    writeFileSync(configuration, SERVER_CONFIGURATION);
+    const session = new Session(directory, { connectionArgs: [`--config-file=${configuration}`] });
+    for (const [name, value] of Object.entries(SESSION_SETTINGS))
+      session.query(`SET ${name} = ${value}`);
     session.query('CREATE DATABASE IF NOT EXISTS bench ENGINE = Atomic');
     session.query(
-      `CREATE TABLE IF NOT EXISTS bench.cpu (${types}) ENGINE = MergeTree ORDER BY (hostname, time)`,
+      `CREATE TABLE IF NOT EXISTS bench.cpu (${definitionsOf(CLICKHOUSE_COLUMNS)}) ENGINE = MergeTree ORDER BY (hostname, time)`,
     );
     return Promise.resolve({
+      version: session.query('SELECT version()', 'TSV').trim(),
       load(file) {
-        session.query(
-          `INSERT INTO bench.cpu SELECT * FROM file('${file}.*', 'RowBinary', '${types.replaceAll("'", "\\'")}')`,
-        );
+        const rows = selectFromFiles(`${file}.*`, 'RowBinary', CLICKHOUSE_COLUMNS);
+        session.query(`INSERT INTO bench.cpu ${rows}`);
         return Promise.resolve();
       },
       settle() {
@@ -134,7 +156,7 @@ process.on('message', (request: EngineRequest) => {
   void handle(request).then((done) => process.send?.(done));
 });
 process.on('disconnect', () => process.exit(0));
-process.send?.('ready');
+process.send?.(engine?.version ?? 'unknown');
 
 async function handle(request: EngineRequest): Promise<EngineResponse> {
   const startMs = performance.now();

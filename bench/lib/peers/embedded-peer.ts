@@ -22,7 +22,7 @@ interface Embedded {
 
 export const DUCKDB: Embedded = {
   name: 'duckdb',
-  package: { name: '@duckdb/node-api', version: '1.5.6-r.1' },
+  package: { name: '@duckdb/node-api', version: '2.0.1-r.2' },
   dialect: {
     table: 'cpu',
     timestamp: (ms) => `epoch_ms(${ms})`,
@@ -32,7 +32,6 @@ export const DUCKDB: Embedded = {
   write: (file, rows) => writeCsv([file], rows),
 };
 
-/** This version of chdb embeds ClickHouse 26.7. */
 export const CHDB: Embedded = {
   name: 'chdb',
   package: { name: 'chdb', version: '3.4.0' },
@@ -50,7 +49,8 @@ const ROWS_PER_FILE = 500_000;
 
 export class EmbeddedPeer implements System {
   readonly name: string;
-  readonly version: string;
+  /** That of the package at first. Once the engine has started, its own version comes before it. */
+  version: string;
   readonly #directory: string;
   readonly #embedded: Embedded;
   readonly #from: string;
@@ -91,7 +91,8 @@ export class EmbeddedPeer implements System {
     });
     // Avoid an unhandled rejection when the process is stopped deliberately.
     this.#ended.catch(() => undefined);
-    await this.#message(this.#child);
+    const { name, version } = this.#embedded.package;
+    this.version = `${await this.#message(this.#child)}, in ${name} ${version}`;
   }
 
   async load(rows: Iterable<CpuRow>): Promise<number> {

@@ -1,15 +1,16 @@
 /**
- * Downloads the other databases: Debian packages, which are unpacked but not installed, and npm and
- * Maven packages. An npm package or a Go program that an earlier run has left is used again.
+ * Downloads the other databases: Debian packages, which are unpacked but not installed, and packages
+ * of npm, Maven, Go and conda-forge. Except for Debian's, what an earlier run has left is used again.
  */
 import { execFile } from 'node:child_process';
-import { chmodSync, existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { basename, join } from 'node:path';
+import { basename, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 
 const run = promisify(execFile);
-const INSTALL_MS_MAX = 300_000;
+/** Building VictoriaMetrics takes several minutes on a small machine. */
+const INSTALL_MS_MAX = 900_000;
 
 export interface DebianPackage {
   /** The directory into which the package is unpacked, as its root. */
@@ -42,7 +43,7 @@ export async function installNpm(
   directory: string,
   { name, version }: { readonly name: string; readonly version: string },
 ): Promise<NpmPackage> {
-  const into = join(directory, `${name.replaceAll('/', '-')}-${version}`);
+  const into = resolve(directory, `${name.replaceAll('/', '-')}-${version}`);
   const from = join(into, 'package.json');
   // npm writes this file last.
   if (existsSync(join(into, 'package-lock.json'))) return { version, from };
@@ -55,7 +56,9 @@ export async function installNpm(
 /** Downloads the artifact `group:name:version` with its dependencies; returns the JAR directory. */
 export async function fetchJars(directory: string, artifact: string): Promise<string> {
   const [groupId, artifactId, version] = artifact.split(':');
-  const into = join(directory, `${artifactId}-jars`);
+  const into = resolve(directory, `${artifactId}-${version}`);
+  const jars = join(into, 'jars');
+  if (existsSync(jars)) return jars;
   mkdirSync(into, { recursive: true });
   writeFileSync(
     join(into, 'pom.xml'),
@@ -68,38 +71,66 @@ export async function fetchJars(directory: string, artifact: string): Promise<st
 </project>
 `,
   );
-  const jars = join(into, 'jars');
   await install(into, 'mvn', [
     '--quiet',
     '--batch-mode',
     'dependency:copy-dependencies',
     '-DincludeScope=runtime',
-    `-DoutputDirectory=${jars}`,
+    `-DoutputDirectory=${jars}.partial`,
   ]);
+  renameSync(`${jars}.partial`, jars);
   return jars;
 }
 
-/** Builds a Go program, and lays it out like a Debian package. */
+/**
+ * Builds the program at `path` within a Go module, and lays it out like a Debian package. It is built
+ * in the module's directory, because `go install` rejects a module that replaces a dependency.
+ */
 export async function buildGo(
   directory: string,
-  path: string,
-  version: string,
+  {
+    module,
+    path,
+    version,
+  }: { readonly module: string; readonly path: string; readonly version: string },
 ): Promise<DebianPackage> {
-  const root = join(directory, `${basename(path)}-${version}`);
-  if (existsSync(join(root, 'usr', 'bin', basename(path)))) return { root, version };
-  const target = `GOBIN=${join(root, 'usr', 'bin')}`;
-  await install(directory, 'env', [target, 'go', 'install', `${path}@v${version}`]);
+  const root = resolve(directory, `${basename(path)}-${version}`);
+  const program = join(root, 'usr', 'bin', basename(path));
+  if (existsSync(program)) return { root, version };
+  mkdirSync(root, { recursive: true });
+  const { Dir } = JSON.parse(
+    await install(root, 'go', ['mod', 'download', '-json', `${module}@v${version}`]),
+  );
+  await install(Dir, 'go', ['build', '-o', program, `./${path}`]);
   return { root, version };
 }
 
-/** Runs an installer, and kills it if the benchmark exits. */
-async function install(cwd: string, program: string, args: readonly string[]): Promise<void> {
+/** Installs the same version of several packages with micromamba, and returns their root. */
+export async function installConda(
+  directory: string,
+  names: readonly string[],
+  version: string,
+): Promise<string> {
+  const root = resolve(directory, `${names[0]}-${version}`);
+  const marker = join(root, 'installed');
+  if (existsSync(marker)) return root;
+  mkdirSync(directory, { recursive: true });
+  await install(directory, 'micromamba', [
+    ...['create', '--yes', '--quiet', '--prefix', root, '--channel', 'conda-forge'],
+    ...names.map((name) => `${name}=${version}`),
+  ]);
+  writeFileSync(marker, '');
+  return root;
+}
+
+/** Runs an installer and returns its output. It is killed if the benchmark exits. */
+async function install(cwd: string, program: string, args: readonly string[]): Promise<string> {
   const installing = run(program, args, { cwd, timeout: INSTALL_MS_MAX });
   const kill = (): void => {
     installing.child.kill();
   };
   process.on('exit', kill);
-  await installing.finally(() => process.off('exit', kill));
+  return (await installing.finally(() => process.off('exit', kill))).stdout;
 }
 
 /** Loads a package for which this repository has no type declarations. */

@@ -18,8 +18,11 @@ export const PEERS: readonly PeerSource[] = [
     install: (directory, programs) => VictoriaMetrics.build(directory, programs),
   },
   { name: 'influxdb', install: (directory) => InfluxDb.install(directory) },
-  { name: 'questdb', install: (directory) => QuestDb.install(directory) },
-  { name: 'duckdb', install: (directory) => EmbeddedPeer.install(directory, DUCKDB) },
+  { name: 'questdb', install: (directory, programs) => QuestDb.install(directory, programs) },
+  {
+    name: 'duckdb',
+    install: (directory, programs) => EmbeddedPeer.install(directory, DUCKDB, programs),
+  },
   { name: 'postgresql', install: (directory) => PostgreSql.install(directory) },
   {
     name: 'chdb',

@@ -1,7 +1,6 @@
 /**
  * Driver for QuestDB, which is downloaded from Maven Central and requires `java` and `mvn`. It
- * ingests line protocol over HTTP and creates its table automatically, as is usual: tags become
- * symbols, and partitions are daily. Queries use its SQL extensions SAMPLE BY and LATEST ON.
+ * ingests line protocol over HTTP, and queries use its SQL extensions SAMPLE BY and LATEST ON.
  *
  * With `cairo.commit.mode=sync` it acknowledges a write once it is on disk, like Tessera and
  * InfluxDB; by default it leaves syncing to the operating system. The rows are applied to the table
@@ -11,6 +10,7 @@ import { execFile } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { type CpuRow, MEASURES, TAGS } from '../tsbs/cpu-data.ts';
 import { NEWEST_BINS, type Query, THRESHOLD } from '../tsbs/queries.ts';
 import { digestOf, type ResultDigest } from '../tsbs/system.ts';
 import { HttpPeer } from './http-peer.ts';
@@ -20,6 +20,19 @@ import { PeerProcess, sleep } from './process.ts';
 const run = promisify(execFile);
 const VERSION = '9.3.4';
 const POLL_MS = 100;
+
+/** The options of the Java runtime that affect speed, from the systemd unit in QuestDB's manual. */
+const JAVA_OPTIONS = ['-XX:+UseParallelGC', '-XX:+AlwaysPreTouch'];
+
+/**
+ * This follows "Schema design" in the manual: tags are symbols, the one by which queries filter has
+ * an index, and up to ten million rows a day call for daily partitions.
+ */
+const CREATE_TABLE = `CREATE TABLE cpu (
+  ${TAGS.map((name) => `${name} SYMBOL${name === 'hostname' ? ' INDEX' : ''}`).join(', ')},
+  ${MEASURES.map((name) => `${name} DOUBLE`).join(', ')},
+  timestamp TIMESTAMP
+) TIMESTAMP(timestamp) PARTITION BY DAY WAL`;
 
 interface Table {
   readonly columns: readonly { readonly name: string }[];
@@ -33,13 +46,14 @@ export class QuestDb extends HttpPeer {
   readonly #directory: string;
   readonly #jars: string;
 
-  static async install(directory: string): Promise<QuestDb> {
+  /** The package goes into `programs`, and the data into `directory`. */
+  static async install(directory: string, programs: string): Promise<QuestDb> {
     for (const program of ['java', 'mvn']) {
       await run(program, ['-version']).catch((cause: unknown) => {
         throw new Error(`it needs ${program}, which does not run here`, { cause });
       });
     }
-    return new QuestDb(directory, await fetchJars(directory, `org.questdb:questdb:${VERSION}`));
+    return new QuestDb(directory, await fetchJars(programs, `org.questdb:questdb:${VERSION}`));
   }
 
   private constructor(directory: string, jars: string) {
@@ -64,12 +78,25 @@ cairo.commit.mode=sync
     return PeerProcess.start(
       {
         program: 'java',
-        args: ['-p', this.#jars, '-m', 'io.questdb/io.questdb.ServerMain', '-d', data],
+        args: [
+          ...JAVA_OPTIONS,
+          '-p',
+          this.#jars,
+          '-m',
+          'io.questdb/io.questdb.ServerMain',
+          '-d',
+          data,
+        ],
         logFile: join(this.#directory, 'questdb.log'),
         stopSignal: 'SIGTERM',
       },
       () => fetch(`http://127.0.0.1:${port}/ping`),
     );
+  }
+
+  override async load(rows: Iterable<CpuRow>): Promise<number> {
+    await this.#rows(CREATE_TABLE);
+    return await super.load(rows);
   }
 
   /**

@@ -1,6 +1,6 @@
 /**
  * Driver for VictoriaMetrics, which is queried in PromQL, with the query shapes of TSBS where TSBS
- * defines one.
+ * defines one. Its manual says that the defaults of its flags need no tuning ("Best practices").
  *
  * A PromQL range excludes its start and includes its end, and each point describes the interval
  * before it. A negative offset of one bin minus a millisecond makes both match the semantics of
@@ -16,6 +16,11 @@ import { HttpPeer } from './http-peer.ts';
 import { buildGo, type DebianPackage } from './packages.ts';
 import { PeerProcess, sleep } from './process.ts';
 
+const PROGRAM = {
+  module: 'github.com/VictoriaMetrics/VictoriaMetrics',
+  path: 'app/victoria-metrics',
+  version: '1.159.0',
+};
 /** Sample interval, used as the step of queries that return every point. */
 const INTERVAL_MS = 10_000;
 /** Time for the server to merge its parts after a load. */
@@ -36,8 +41,7 @@ export class VictoriaMetrics extends HttpPeer {
 
   /** Builds a newer release than Debian has, into `programs`. */
   static async build(directory: string, programs: string): Promise<VictoriaMetrics> {
-    const path = 'github.com/VictoriaMetrics/VictoriaMetrics/app/victoria-metrics';
-    return new VictoriaMetrics(directory, await buildGo(programs, path, '1.151.0'));
+    return new VictoriaMetrics(directory, await buildGo(programs, PROGRAM));
   }
 
   private constructor(directory: string, { root, version }: DebianPackage) {
@@ -54,8 +58,11 @@ export class VictoriaMetrics extends HttpPeer {
         args: [
           `-storageDataPath=${join(this.#directory, 'victoria-metrics-data')}`,
           `-httpListenAddr=127.0.0.1:${port}`,
+          // By default it drops samples that are older than a month, and hides the last 30 seconds.
           '-retentionPeriod=100y',
           '-search.latencyOffset=0s',
+          // Its manual recommends this while samples of the past are written ("Backfilling").
+          '-search.disableCache',
         ],
         logFile: join(this.#directory, 'victoria-metrics.log'),
         stopSignal: 'SIGTERM',
