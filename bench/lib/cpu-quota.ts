@@ -1,18 +1,23 @@
 /** Limits a process to a share of one core with a cgroup. Requires Linux and root. */
-import { existsSync, mkdirSync, rmdirSync, writeFileSync } from 'node:fs';
+import { accessSync, constants, existsSync, mkdirSync, rmdirSync, writeFileSync } from 'node:fs';
 
 const PERIOD_US = 100_000;
+const IS_V1 = existsSync('/sys/fs/cgroup/cpu/cpu.cfs_quota_us');
+const ROOT = IS_V1 ? '/sys/fs/cgroup/cpu' : '/sys/fs/cgroup';
+
+/** Throws if this process may not create a cgroup. */
+export function checkCpuLimits(): void {
+  accessSync(ROOT, constants.W_OK);
+}
 
 /** Returns a function that lifts the limit. Throws if this process may not create a cgroup. */
 export function limitCpu(pid: number, share: number): () => void {
-  const isV1 = existsSync('/sys/fs/cgroup/cpu/cpu.cfs_quota_us');
-  const root = isV1 ? '/sys/fs/cgroup/cpu' : '/sys/fs/cgroup';
-  const group = `${root}/tessera-bench-${pid}`;
+  const group = `${ROOT}/tessera-bench-${pid}`;
   mkdirSync(group);
-  writeFileSync(`${group}/${isV1 ? 'cpu.cfs_quota_us' : 'cpu.max'}`, `${share * PERIOD_US}`);
+  writeFileSync(`${group}/${IS_V1 ? 'cpu.cfs_quota_us' : 'cpu.max'}`, `${share * PERIOD_US}`);
   writeFileSync(`${group}/cgroup.procs`, `${pid}`);
   return () => {
-    writeFileSync(`${root}/cgroup.procs`, `${pid}`);
+    writeFileSync(`${ROOT}/cgroup.procs`, `${pid}`);
     rmdirSync(group);
   };
 }

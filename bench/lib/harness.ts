@@ -45,7 +45,9 @@ export class Harness {
 
   async #clear(): Promise<void> {
     // Ctrl-C also reaches the servers, and stop() may hang on one that has already exited.
-    await Promise.race([this.stop(), sleep(STOP_MS_MAX)]);
+    const timer = new AbortController();
+    await Promise.race([this.stop(), sleep(STOP_MS_MAX, undefined, { signal: timer.signal })]);
+    timer.abort();
     rmSync(this.directory, { recursive: true, force: true });
   }
 }

@@ -129,6 +129,8 @@ export class BenchServer {
 
   /** SIGTERM lets the server finish its requests. SIGKILL leaves work for recovery. */
   async stop(signal: 'SIGTERM' | 'SIGKILL'): Promise<void> {
+    // Waiting for a server that has crashed would hide the error and never end.
+    if (this.#process.exitCode !== null || this.#process.signalCode !== null) return;
     const ended = new Promise((resolve) => this.#process.once('exit', resolve));
     this.#process.kill(signal);
     await ended;
