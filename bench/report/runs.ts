@@ -23,7 +23,7 @@ const SMALL_BY_COMMAND = {
   'fleet --series 200000 --readings 64': '--series 12000 --readings 16',
   'cold --objects 12': '--objects 2 --object-rows 50000',
   'cold --objects 125': '--objects 6 --object-rows 50000',
-  markets: '--quotes 20000,100000',
+  markets: '--quotes 160000,200000',
   'workers --cgroups': '--rows 800000 --object-rows 50000 --devices 200',
   retiling: '--rows 400000 --devices 20000 --tile-rows 20000',
   failovers: '--failures 6',
