@@ -1,11 +1,11 @@
 /**
  * Finds the addresses of a cells file that some clients cannot use after discovering them at this
- * process. The SDK for JavaScript keeps its own scheme and port, and most others keep their scheme
- * (discovery.ts). Such a client gets a connection error that no server sees, so a process says
- * beforehand which addresses are affected.
+ * process. The SDK for JavaScript keeps the scheme and port of the endpoint that it was configured
+ * with, and most others keep the scheme (discovery.ts). Such a client gets a connection error that
+ * no server sees, so a process says beforehand which addresses are affected.
  *
- * This is no reason to refuse the file. It works for boto3, for clients that are given the address
- * of their cell, and if a load balancer in front of the process has the right scheme and port.
+ * The file is not refused, because it works in any of these cases: with boto3, with clients that
+ * are given the address of their cell, or behind a load balancer with the right scheme and port.
  */
 import type { CellMap } from './cell-directory.ts';
 

@@ -1,6 +1,7 @@
 /**
  * Warns at startup about settings that do something else than an operator probably expects, given
- * the data that the server has found. None of them keeps the server from starting.
+ * the data that the server has found. None of them keeps the server from starting. `tessera doctor`
+ * learns of `--accept-loss` through a metric.
  */
 import { type Catalog, OWN_ACCOUNT } from '../catalog/api.ts';
 import type { ServerDeps } from './deps.ts';
@@ -12,7 +13,9 @@ export function warnAboutSettings(
 ): void {
   acceptsLossGauge(registry).set(config.acceptLoss ? 1 : 0);
   if (config.acceptLoss)
-    logger.warn('accept-loss is set: remove it, or the next start accepts any further loss too');
+    logger.warn(
+      'accept-loss is set: remove it, or later starts will continue if more data is lost',
+    );
 
   if (config.cluster !== undefined && config.cluster.shards > shards) {
     logger.warn(
@@ -21,12 +24,13 @@ export function warnAboutSettings(
     );
   }
 
-  // An account that has state under its own id keeps it, and hides that of the default account.
+  // The server's own databases are stored without an id, and appear under that of --account-id. If
+  // other databases are stored under that very id, those appear instead.
   const hidden = accounts.has(config.accountId) ? accounts.get(OWN_ACCOUNT)?.databases.size : 0;
   if (hidden) {
     logger.warn(
       { accountId: config.accountId, databases: hidden },
-      'account-id names an account with data of its own, so the databases of the previous account-id are hidden until it is set again',
+      'account-id names an account with data of its own, so the databases of the previous account-id are hidden until you change it back',
     );
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Refuses a migration that would compare a server with itself, where every table is equal.
+ * Refuses a migration that would compare a server with itself, and so find every table equal.
  *
  * The addresses cannot decide this. A server can have several, and an AWS profile can redirect the
  * Write API or the Query API alone. A restored backup, on the other hand, looks like its original.
@@ -44,7 +44,7 @@ export async function requireDistinctSides(name: string, { source, target }: Sid
     if (knowsTarget && hasProbe(await tagsByQueryApi(source, here.Arn)))
       throw refusal("the source's queries go to the target");
     if (target.hasOneAddress || hasProbe(await tagsByQueryApi(target, here.Arn))) return;
-    // The tag may also be missing because a concurrent migration has removed it.
+    // A concurrent migration may have removed the tag, so make sure that it is still there.
     if (hasProbe(await tagsByWriteApi(target, here.Arn)))
       throw refusal("the target's queries and writes go to different servers");
   } finally {
@@ -57,7 +57,7 @@ async function tagsByWriteApi({ write }: Side, ResourceARN: string | undefined) 
 }
 
 /**
- * Returns undefined if the server does not know the database. Tessera lists the tags of a database
+ * Returns undefined if the server refuses to list them. Tessera lists the tags of a database
  * through either API, whereas the Query API of AWS knows only scheduled queries.
  */
 async function tagsByQueryApi({ query }: Side, ResourceARN: string | undefined) {

@@ -1,9 +1,11 @@
 /**
  * Finds out whether a query that groups by a time bin reads only the end of its first bin:
  *
- *     SELECT bin(time, 1h) AS hour, avg(x) … WHERE time >= '10:20' GROUP BY 1     ──►     10:00
+ *     SELECT bin(time, 1h) AS hour, avg(x) … WHERE time >= '10:20' GROUP BY 1
  *
- * A scheduled query stores that bin's value as if it were complete, so its runs report it.
+ * Here the bin of 10:00 lacks 20 minutes. A scheduled query would store its value as if it were
+ * complete, so the server warns of such a query. A partial last bin does no harm, because a later
+ * run overwrites it.
  */
 import { binStart } from '../../base/time/bins.ts';
 import { binnedColumn } from '../analyse/api.ts';
@@ -13,12 +15,12 @@ import { fold } from './fold.ts';
 import type { PlanContext } from './plan-context.ts';
 import { planScan, pushDown, scansOf } from './scan-plan.ts';
 
-/** Times this close to the limits of 64 bits are not put into bins, which might overflow. */
+/** Times beyond the years 1823 and 2116 are not examined, because their bins might overflow. */
 const NANOS_MAX = 2n ** 62n;
 
 /**
  * Returns the start of the bin in which the query's time range begins, unless the range includes
- * that start. `column` is a column of the result. The answer is undefined if that is not a
+ * that start. It also returns undefined unless `column`, which is a column of the result, is a
  * grouping key of the form `bin(time, …)` or `date_trunc(…, time)` over the time of a table.
  */
 export function partialBinOf(

@@ -1,6 +1,6 @@
 /**
  * Makes a shorter retention reversible, like the other deletions of SQL. The older rows disappear
- * from queries at once, but expiry leaves the table alone for as long as deleted rows are kept.
+ * from queries at once, but expiry deletes none of them for the hours of `--keep-deleted`.
  * Setting the former retention within that time brings them all back.
  *
  * The operation UpdateTable has no such pause, because in Timestream it is the way to delete rows.
@@ -9,7 +9,7 @@
 import { isShorterRetention, retentionHorizonMs, type TableEntry } from '../../catalog/api.ts';
 import type { ChangeDeps } from '../sent-statement.ts';
 
-/** Returns for how long a shorter retention deletes no rows. */
+/** Returns the length of the pause, which is 0 while a release that would ignore it may run. */
 export function expiryPauseMs({ catalog, keepDeletedMs }: ChangeDeps): number {
   return catalog.compatibility.allows('paused-expiry') ? keepDeletedMs : 0;
 }
@@ -27,7 +27,7 @@ export function retentionWarning(
   const { retention, updatedMs, expiryResumesMs = updatedMs } = after;
   const rows = `Rows from before ${minuteOf(retentionHorizonMs(retention, updatedMs))}`;
   return expiryResumesMs > updatedMs
-    ? `${rows} are hidden now. A longer retention brings them back until ${minuteOf(expiryResumesMs)}, and then they are deleted.`
+    ? `${rows} are hidden now. They will be deleted at ${minuteOf(expiryResumesMs)}, unless you lengthen the retention again before then.`
     : `${rows} are being deleted for good.`;
 }
 

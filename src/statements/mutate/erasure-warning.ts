@@ -1,6 +1,7 @@
 /**
- * Tells the sender of `DELETE … PERMANENTLY` where data of the erased rows may remain. The final
- * bins of a materialized view no longer follow its source, so the erasure does not reach them.
+ * Tells the sender of `DELETE … PERMANENTLY` where data of the erased rows may remain. A bin of a
+ * materialized view becomes *final* when its source rows expire. It is never computed again, so the
+ * erasure does not reach it.
  * Downsampled views are the exception, because a DELETE changes them together with their table.
  */
 import {
@@ -28,7 +29,7 @@ export function erasureWarning(
     )
     .map(({ database, name }) => `${database}.${name}`);
   if (names.length === 0) return undefined;
-  return `The final bins of ${names.join(', ')} are unchanged. If they have data that must be erased, delete it there too.`;
+  return `Data of these rows may remain in ${names.join(', ')}, whose old bins no longer follow the table. If it must be erased, delete it there too.`;
 }
 
 /** Returns the views of a table, and the views of those. */

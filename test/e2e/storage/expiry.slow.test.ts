@@ -65,7 +65,7 @@ test('a statement that shortens the retention by mistake can be taken back for a
   await pass('1h');
   const shorten = 'ALTER TABLE labs.mistaken SET PROPERTIES retention = 30d';
   expect(await warningOf(clocked.server, shorten)).toMatch(
-    /^Rows from before .* UTC are hidden now\. A longer retention brings them back until .* UTC/,
+    /^Rows from before .* UTC are hidden now\. They will be deleted at .* UTC, unless/,
   );
   expect(await count('mistaken')).toBe('30');
   await pass('23h');
@@ -116,7 +116,7 @@ test('an erasure names the views whose final bins it does not reach', async () =
   await fill('erased', 0, 2);
   expect(await erase("host = 'b'")).toBeUndefined();
   await pass('10d');
-  const warning = /^The final bins of labs\.erased_days are unchanged/;
+  const warning = /^Data of these rows may remain in labs\.erased_days, /;
   expect(await erase("host = 'a'")).toMatch(warning);
   expect(await erase("host IN (SELECT 'a')")).toMatch(warning);
   expect(await warningOf(clocked.server, 'DELETE FROM labs.erased WHERE true')).toBeUndefined();

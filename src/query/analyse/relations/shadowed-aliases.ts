@@ -7,7 +7,7 @@
  * and not for each hour. The result stays as it is, and the client is told.
  *
  * A warning is cached with the plan, which also serves statements with other constants. Its text
- * therefore has neither constants nor positions.
+ * therefore quotes no constants, and has no line and column, which depend on their lengths.
  */
 
 import type { Analysis } from '../analysis.ts';

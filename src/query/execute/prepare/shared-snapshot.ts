@@ -1,7 +1,7 @@
 /**
- * Lets the probes of a join (join-probes.ts) read the same snapshot as their statement. A probe has
- * the scan id of the lookup table in the statement, so both also share the rows that are fetched
- * from other members of a cluster.
+ * Lets the probes of a join (join-probes.ts) read the same snapshot as their statement. A probe
+ * scans the lookup table under the same scan id as the statement, so both also share the rows that
+ * are fetched from other members of a cluster.
  */
 
 import type { Nanos } from '../../../base/brand.ts';
@@ -53,9 +53,10 @@ function enclosing(one: RowBounds, other: RowBounds): RowBounds {
 }
 
 /**
- * Opens the probes in the snapshot of their statement. A probe releases what it has taken when it
- * ends. The snapshot is released with the last of the queries, because a cancelled probe may
- * outlast its statement. A probe that cannot be opened is left out.
+ * Opens the probes in the snapshot of their statement. When a probe ends, it releases the rows and
+ * objects that it has pinned. The snapshot, with all else, is released when the last of the queries
+ * ends, because a cancelled probe may outlast its statement. A probe that cannot be opened is left
+ * out.
  */
 export function openProbes(
   statement: PreparedQuery,

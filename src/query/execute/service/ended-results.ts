@@ -1,13 +1,13 @@
 /**
  * Keeps the results of queries that have ended, so that a client can repeat its last call. A result
- * is dropped when nobody has asked for it for QUERY_IDLE_MS_MAX, or earlier if all together exceed
- * QUERIES_ENDED_BYTES_MAX.
+ * expires when nobody has asked for it for QUERY_IDLE_MS_MAX, and is freed when a later one is
+ * added. The oldest are dropped earlier if all together exceed QUERIES_ENDED_BYTES_MAX.
  */
 import { LRUCache } from 'lru-cache';
 import { QUERIES_ENDED_BYTES_MAX, QUERY_IDLE_MS_MAX } from '../../../base/limits/query.ts';
 import type { Clock } from '../../../host/clock.ts';
 
-/** A search for expired results visits all of them, so it runs only this often. */
+/** A search for expired results visits all of them, so it runs at most this often. */
 const PURGE_MS = 60_000;
 
 export class EndedResults<Result extends object> {
@@ -37,7 +37,7 @@ export class EndedResults<Result extends object> {
 
   set(queryId: string, result: Result): void {
     this.#byQueryId.set(queryId, result);
-    // LRUCache hides expired entries but keeps them, so even rare queries would fill it in the end.
+    // LRUCache hides expired entries but keeps them, so any rate of queries would fill it.
     const nowMs = this.#clock.elapsedMs();
     if (nowMs - this.#purgedMs < PURGE_MS) return;
     this.#purgedMs = nowMs;
