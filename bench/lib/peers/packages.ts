@@ -1,6 +1,7 @@
 /**
- * Downloads the other databases: Debian packages, which are unpacked but not installed, and packages
- * of npm, Maven, Go and conda-forge. Except for Debian's, what an earlier run has left is used again.
+ * Downloads the other databases: Debian packages, which are unpacked but not installed, and
+ * packages of npm, Maven, Go and conda-forge. Except for Debian's, what an earlier run has left is
+ * used again.
  */
 import { execFile } from 'node:child_process';
 import { chmodSync, existsSync, mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
