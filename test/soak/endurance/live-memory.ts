@@ -52,8 +52,9 @@ const CACHES: readonly string[] = [
  */
 const GROWTH_MB_MAX: Readonly<Record<keyof LiveMemory, (days: number) => number>> = {
   caches: () => Infinity,
+  // Reused buffers grow to the largest size that was needed, which is about 8 MB for the backup's.
   // Some lists are limited by their length, fill slowly, and are not reported by any metric.
-  objects: (days) => 5 + 0.1 * days,
+  objects: (days) => 10 + 0.1 * days,
   // A thread allocates its own slabs of 16 MiB when it first needs them. This allows for four.
   slabs: () => 68,
   // DuckDB keeps up to 8 MB of entries for freed blocks in its eviction queue before it purges any.
