@@ -85,7 +85,7 @@ test(`${name} endures at least ${DAYS_MIN} days`, {
   expect(crashes).toBeGreaterThan(1);
   expect(visitor.moves).toBeGreaterThan(0);
   const growth = live.flatMap((days, process) =>
-    growthOf(days).map((row) => ({ process, ...row })),
+    growthOf(days, isCluster).map((row) => ({ process, ...row })),
   );
   console.table(growth);
   if (!isSteadyInTheEnd) return;

@@ -50,11 +50,15 @@ const CACHES: readonly string[] = [
  * The megabytes by which each kind may grow in one process over a number of days. The constant
  * terms cover the work that is under way at a measurement.
  */
-const GROWTH_MB_MAX: Readonly<Record<keyof LiveMemory, (days: number) => number>> = {
+const GROWTH_MB_MAX: Readonly<
+  Record<keyof LiveMemory, (days: number, isCluster: boolean) => number>
+> = {
   caches: () => Infinity,
   // Reused buffers grow to the largest size that was needed, which is about 8 MB for the backup's.
   // Some lists are limited by their length, fill slowly, and are not reported by any metric.
-  objects: (days) => 10 + 0.1 * days,
+  // A cluster also keeps up to 16 MiB of the metadata log, 8 MiB of unread WAL messages for each
+  // lane, and an entry for each file of the disk cache.
+  objects: (days, isCluster) => (isCluster ? 35 + 0.3 * days : 10 + 0.1 * days),
   // A thread allocates its own slabs of 16 MiB when it first needs them. This allows for four.
   slabs: () => 68,
   // DuckDB keeps up to 8 MB of entries for freed blocks in its eviction queue before it purges any.
@@ -90,7 +94,7 @@ export async function liveMemoryOf({ pid, url }: Tessera, directory: string): Pr
  * Compares the first quarter of a process's daily samples with the last, by their medians. Returns
  * a row in megabytes for each kind of memory.
  */
-export function growthOf(days: readonly LiveMemory[]) {
+export function growthOf(days: readonly LiveMemory[], isCluster: boolean) {
   const quarter = Math.ceil(days.length / 4);
   return (['caches', 'objects', 'slabs', 'native'] as const).map((kind) => {
     const megabytes = (some: readonly LiveMemory[]) =>
@@ -100,7 +104,7 @@ export function growthOf(days: readonly LiveMemory[]) {
       kind,
       start,
       end,
-      endMax: Math.ceil(start + GROWTH_MB_MAX[kind](days.length - quarter)),
+      endMax: Math.ceil(start + GROWTH_MB_MAX[kind](days.length - quarter, isCluster)),
     };
   });
 }
