@@ -8,6 +8,7 @@ import { once } from 'node:events';
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { createInterface } from 'node:readline';
 import { expect, vi } from 'vitest';
 import { MINIMAL_ENVIRONMENT } from '../../harness/environment.ts';
 import { bannerKey } from '../servers/banner-key.ts';
@@ -47,7 +48,11 @@ export class CommandFolder {
     this.#server = spawn('bash', ['-c', `exec ${command}`], {
       cwd: this.path,
       env: this.#environment(),
-      stdio: ['ignore', 'pipe', 'inherit'],
+      stdio: ['ignore', 'pipe', 'pipe'],
+    });
+    // The output of the tests shows the server's warnings and errors, but not its audit log.
+    createInterface(this.#server.stderr!).on('line', (line) => {
+      if (!line.includes('"trail":')) process.stderr.write(`${line}\n`);
     });
     let banner = '';
     this.#server.stdout?.on('data', (text) => (banner += String(text)));

@@ -1,4 +1,6 @@
 /** Reads the warning of a statement, which is a member of the response that the SDK leaves out. */
+import type { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
 import { QueryCommand } from '@aws-sdk/client-timestream-query';
 import type { Tessera } from '../servers/tessera.ts';
 
@@ -9,10 +11,8 @@ export async function warningOf({ query }: Tessera, sql: string): Promise<string
   command.middlewareStack.add(
     (next) => async (args) => {
       const result = await next(args);
-      const response = result.response as { body: AsyncIterable<Uint8Array> | Uint8Array };
-      response.body = Buffer.concat(
-        await Array.fromAsync(response.body as AsyncIterable<Uint8Array>),
-      );
+      const response = result.response as { body: Readable | Buffer };
+      response.body = await buffer(response.body as Readable);
       warning = JSON.parse(response.body.toString()).Warning;
       return result;
     },
