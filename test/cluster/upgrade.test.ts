@@ -18,7 +18,8 @@ import { Traffic } from './traffic.ts';
 
 const { version } = JSON.parse(readFileSync('package.json', 'utf8'));
 /** With small tiles, both versions cut and seal tiles that the other one reads. */
-const FLAGS = ['--shards', '3', '--tile-rows', `${scaled(500, 150)}`];
+const SMALL_TILES = ['--tile-rows', `${scaled(500, 150)}`];
+const FLAGS = ['--shards', '3'];
 const TABLES = [
   ...Object.entries(PROTOCOLS).map(([table, protocol]) => ({ table, protocol })),
   { table: 'late', ageMs: 7 * 3_600_000 },
@@ -26,7 +27,11 @@ const TABLES = [
 const ROWS_PER_STAGE = scaled(600, 180);
 const SLOW = { timeout: 90_000 };
 
-const HELD_BACK = ['--compatible-with', PREVIOUS_RELEASE.version];
+/**
+ * A member that is held back refuses a statement that changes thousands of objects, as the
+ * statements below would with small tiles.
+ */
+const HELD_BACK = ['--compatible-with', PREVIOUS_RELEASE.version, '--tile-rows', '5000'];
 
 /** Starts three members of the previous release, and resolves when they have sealed rows. */
 async function startPreviousCluster() {
@@ -34,7 +39,7 @@ async function startPreviousCluster() {
   const parts = await startCommonParts();
   onTestFinished(parts.dispose);
   const running = new Map<Zone, Tessera>();
-  const start = async (zone: Zone, program: string, flags: readonly string[] = []) =>
+  const start = async (zone: Zone, program: string, flags: readonly string[] = SMALL_TILES) =>
     running.set(
       zone,
       await parts.startProcess(`member-${zone}`, zone, [...FLAGS, ...flags], { program }),
