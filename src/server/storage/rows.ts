@@ -310,7 +310,7 @@ function shareShards(
   const isAnnounced = (shard: ShardId): Promise<boolean> => barrier.isAnnounced(shard);
   const scheduler = new ShardController({
     catalog,
-    metadataZone: () => health.metadataZone,
+    metadataZone: (): MemberHealth['metadataZone'] => health.metadataZone,
     onDiverged,
     isAnnounced,
     ...deps,
@@ -324,7 +324,7 @@ function shareShards(
     clock,
     timers,
     isHeld,
-    isOurs: (shard, agoMs) => scheduler.isOurs(shard, agoMs),
+    isOurs: (shard, agoMs): Promise<boolean> => scheduler.isOurs(shard, agoMs),
     untilCurrent: () => catalogBarrier.untilCurrent(),
   });
   const askOwners = () => barrier.passAll();
