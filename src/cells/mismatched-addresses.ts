@@ -21,17 +21,18 @@ export interface DiscoveryListener {
 
 /** Returns a text such as `cells.cell2.query is http://10.0.0.2:9000` for each such address. */
 export function mismatchedAddresses({ cells }: CellMap, listener: DiscoveryListener): string[] {
-  // Clients reach a cell at its address in the file, which may be that of a gateway or a proxy.
+  // A process of a cell is compared by the cell's address in the file, and not by its own listener,
+  // because its clients may connect through a gateway or a proxy.
   const own = listener.cell === undefined ? undefined : cells.get(listener.cell)?.addresses;
   return [...cells.values()].flatMap(({ name, addresses }) =>
     (['ingest', 'query'] as const).flatMap((api) => {
       const url = addresses?.[api];
       if (url === undefined) return [];
       const [from, to] = [own === undefined ? listener : partsOf(own[api]), partsOf(url)];
-      // With the same host, the client stays at this process, which forwards its requests or says
-      // that another cell serves the account.
-      const isReached = from.port === 0 || from.port === to.port || from.host === to.host;
-      return from.scheme === to.scheme && isReached ? [] : `cells.${name}.${api} is ${url.origin}`;
+      // If only the port differs, a client that keeps its port connects to this process again. It
+      // gets an answer: the process forwards its requests, or says that another cell serves them.
+      const isAnswered = from.port === 0 || from.port === to.port || from.host === to.host;
+      return from.scheme === to.scheme && isAnswered ? [] : `cells.${name}.${api} is ${url.origin}`;
     }),
   );
 }

@@ -24,8 +24,8 @@ export function warnAboutSettings(
     );
   }
 
-  // The server's own databases are stored without an id, and appear under that of --account-id. If
-  // other databases are stored under that very id, those appear instead.
+  // The server's own databases are stored without an account id, and are shown in the account that
+  // --account-id names. If that account already has data of its own, its data hides them.
   const hidden = accounts.has(config.accountId) ? accounts.get(OWN_ACCOUNT)?.databases.size : 0;
   if (hidden) {
     logger.warn(

@@ -2,9 +2,10 @@
  * Refuses a migration that would compare a server with itself, and so find every table equal.
  *
  * The addresses cannot decide this. A server can have several, and an AWS profile can redirect the
- * Write API or the Query API alone. A restored backup, on the other hand, looks like its original.
- * If there is any doubt, a database of the target therefore gets a tag for a moment, and each of
- * the other connections is asked whether it sees that tag.
+ * Write API or the Query API alone. Equal creation times of a database prove nothing either: a
+ * server that was restored from a backup has those of the original. If there is any doubt, a
+ * database of the target therefore gets a tag for a moment, and each of the other connections is
+ * asked whether it sees that tag.
  */
 import * as queries from '@aws-sdk/client-timestream-query';
 import {
@@ -25,7 +26,7 @@ export async function requireDistinctSides(name: string, { source, target }: Sid
   const here = await describeDatabase(target, name).catch((error: unknown) => {
     if (!(error instanceof ResourceNotFoundException)) throw error;
   });
-  // Only a dry run leaves the target without the database.
+  // A real run has created the database by now. A dry run may have none to tag, and skips the check.
   if (here === undefined) return;
   const there = await describeDatabase(source, name);
   const isAlike = there.CreationTime?.getTime() === here.CreationTime?.getTime();
@@ -64,7 +65,8 @@ async function tagsByQueryApi({ query }: Side, ResourceARN: string | undefined) 
   try {
     return (await query.send(new queries.ListTagsForResourceCommand({ ResourceARN }))).Tags ?? [];
   } catch (error) {
-    // AWS does not document which error it returns for the ARN of another account.
+    // AWS does not document which error it returns for the ARN of another account, so any client
+    // error except throttling counts as a refusal.
     const isRefusal =
       error instanceof queries.TimestreamQueryServiceException && error.$fault === 'client';
     if (!isRefusal || error.name === 'ThrottlingException') throw error;

@@ -1,7 +1,7 @@
 /**
- * Tells the sender of `DELETE … PERMANENTLY` where data of the erased rows may remain. A bin of a
- * materialized view becomes *final* when its source rows expire. It is never computed again, so the
- * erasure does not reach it.
+ * Tells the sender of `DELETE … PERMANENTLY` where data of the erased rows may remain. A time bin of
+ * a materialized view becomes *final* when its source rows expire. It is never computed again, so
+ * the erasure does not reach it.
  * Downsampled views are the exception, because a DELETE changes them together with their table.
  */
 import {

@@ -37,7 +37,8 @@ export class EndedResults<Result extends object> {
 
   set(queryId: string, result: Result): void {
     this.#byQueryId.set(queryId, result);
-    // LRUCache hides expired entries but keeps them, so any rate of queries would fill it.
+    // LRUCache hides expired entries but does not free them. Without this purge, even a low rate of
+    // queries would in time fill the cache to its size limit.
     const nowMs = this.#clock.elapsedMs();
     if (nowMs - this.#purgedMs < PURGE_MS) return;
     this.#purgedMs = nowMs;
