@@ -176,9 +176,12 @@ test('a zone is replaced by one with another name, and its member is forgotten',
     await system.close();
     await untilReplicatedOn('acd');
     expect(await run('cluster', 'forget', 'member-b')).toMatchObject({ code: 0 });
-    const { stdout } = await run('doctor');
-    expect(stdout).toContain('member-d');
-    expect(stdout).not.toMatch(/cannot be reached|zone b|member-b|server b/);
+    // A process repeats its findings for a few seconds (FINDINGS_FRESH_MS).
+    await vi.waitFor(async () => {
+      const { stdout } = await run('doctor');
+      expect(stdout).toContain('member-d');
+      expect(stdout).not.toMatch(/cannot be reached|zone b|member-b|server b/);
+    }, SETTLED);
     // The new zone has to carry its part when another one fails.
     await Promise.all([members.get('a')!.kill(), parts.nats.kill('a')]);
   });
