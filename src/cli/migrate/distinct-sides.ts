@@ -18,7 +18,6 @@ import { CommandError, EXIT } from '../exit.ts';
 import { describeDatabase } from './copy-database.ts';
 import type { Side, Sides } from './sides.ts';
 
-const PROBE = 'tessera:probe';
 const ADVICE = 'Check --source, --endpoint, and the endpoints in AWS variables and profiles.';
 
 /** `name` is a database of the source. Throws a usage error. */
@@ -33,23 +32,22 @@ export async function requireDistinctSides(name: string, { source, target }: Sid
   const knowsTarget = (await tagsByQueryApi(source, here.Arn)) !== undefined;
   if (!isAlike && !knowsTarget && target.hasOneAddress) return;
 
-  const Value = crypto.randomUUID();
-  const hasProbe = (tags: readonly queries.Tag[] = []) => tags.some((tag) => tag.Value === Value);
+  // The key is unique, so that a concurrent migration neither overwrites nor removes the tag.
+  const Key = `tessera:probe:${crypto.randomUUID()}`;
+  const hasProbe = (tags: readonly queries.Tag[] = []) => tags.some((tag) => tag.Key === Key);
   const refusal = (cause: string) => new CommandError(EXIT.usage, `${cause}. ${ADVICE}`);
   await target.write.send(
-    new TagResourceCommand({ ResourceARN: here.Arn, Tags: [{ Key: PROBE, Value }] }),
+    new TagResourceCommand({ ResourceARN: here.Arn, Tags: [{ Key, Value: 'true' }] }),
   );
   try {
     if (isAlike && hasProbe(await tagsByWriteApi(source, there.Arn)))
       throw refusal('both sides are the same server and account');
     if (knowsTarget && hasProbe(await tagsByQueryApi(source, here.Arn)))
       throw refusal("the source's queries go to the target");
-    if (target.hasOneAddress || hasProbe(await tagsByQueryApi(target, here.Arn))) return;
-    // A concurrent migration may have removed the tag, so make sure that it is still there.
-    if (hasProbe(await tagsByWriteApi(target, here.Arn)))
+    if (!target.hasOneAddress && !hasProbe(await tagsByQueryApi(target, here.Arn)))
       throw refusal("the target's queries and writes go to different servers");
   } finally {
-    await target.write.send(new UntagResourceCommand({ ResourceARN: here.Arn, TagKeys: [PROBE] }));
+    await target.write.send(new UntagResourceCommand({ ResourceARN: here.Arn, TagKeys: [Key] }));
   }
 }
 

@@ -35,10 +35,17 @@ afterAll(async () => {
   rmSync(workDir, { recursive: true, force: true });
 });
 
-/** Returns an address that sends the requests of each API to its own server. */
-async function addressOf(apis: { readonly write: Tessera; readonly query: Tessera }) {
-  const proxy = createServer((incoming, response) => {
+/**
+ * Returns an address that sends the requests of each API to its own server. It calls `beforeTags`
+ * before it passes on a request for tags.
+ */
+async function addressOf(
+  apis: { readonly write: Tessera; readonly query: Tessera },
+  beforeTags?: () => Promise<unknown>,
+) {
+  const proxy = createServer(async (incoming, response) => {
     const { method, headers } = incoming;
+    if (/ListTagsForResource/.test(`${headers['x-amz-target']}`)) await beforeTags?.();
     const { url } = /timestream-query/.test(`${headers['user-agent']}`) ? apis.query : apis.write;
     const passed = request(url + incoming.url, { method, headers }, (answer) =>
       answer.pipe(response.writeHead(answer.statusCode!, answer.headers)),
@@ -69,6 +76,14 @@ test.each([[[]], [['--dry-run']]])(
     expect(result).toMatchObject(refused('both sides are the same server'));
   },
 );
+
+test('another address of the target is refused while a second migration checks it too', async () => {
+  const both = { write: target, query: target };
+  const flags = ['--endpoint', target.url, '--dry-run'];
+  const other = await addressOf(both);
+  const from = await addressOf(both, () => migrate(other, flags));
+  expect(await migrate(from, flags)).toMatchObject(refused('both sides are the same server'));
+});
 
 test('a source whose queries go to the target is refused', async () => {
   const from = await addressOf({ write: source, query: target });
