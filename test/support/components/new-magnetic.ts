@@ -16,13 +16,18 @@ import { InMemoryObjects } from '../../../src/substrate/objects/api.ts';
 /** With these limits, even a tiny object is fetched in parts, between which its file has holes. */
 export const SMALL_RANGES = { blockBytesMin: 8, wholeBytesMax: 0 };
 
+const directories: string[] = [];
+process.once('exit', () => {
+  for (const directory of directories) rmSync(directory, { recursive: true, force: true });
+});
+
 export async function newMagnetic(
   options: Partial<
     Pick<MagneticStoreOptions, 'manifestLimits' | 'objects' | 'fileBytesMax' | 'rangeLimits'>
   > = {},
 ): Promise<MagneticStore> {
   const directory = await newTemporaryDirectory();
-  process.once('exit', () => rmSync(directory, { recursive: true, force: true }));
+  directories.push(directory);
   return MagneticStore.open({
     objects: new InMemoryObjects(nodeDisk),
     directory,
