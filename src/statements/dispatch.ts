@@ -165,7 +165,7 @@ function other(
       const columns = mutationColumns(change);
       const execute = async (signal: AbortSignal) => ({
         row: resultRow(columns, await runMutation(mutation, { ...run, signal }, changes)),
-        warning: erasureWarning(change, run, changes),
+        warning: mutation.warning ?? erasureWarning(change, run, changes),
       });
       return { ...command(columns, execute), writesRows: true };
     }

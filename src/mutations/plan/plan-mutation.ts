@@ -79,6 +79,8 @@ export interface Mutation {
   /** Whether it fails if a write may be in flight, because nobody has paused the clients for it. */
   readonly excludesWriters?: boolean;
   readonly typeChange?: TypeChange;
+  /** What the sender is told after the commit. */
+  readonly warning?: string;
   /** The same change of other tables that have its series (companion-changes.ts). */
   readonly companions?: readonly Mutation[];
   /** Objects that the commit adds, in place of the rows that the steps delete. */

@@ -24,11 +24,18 @@ const NEW_COLUMN = 'ts_converted';
 
 interface Conversion {
   readonly typeChange: TypeChange;
+  readonly before: StoredType;
   /** A schema with both the old and the new column. */
   readonly schema: TableSchema;
   /** The parts of the UPDATE. Its first assignment is that of the new value. */
   readonly assignments: string;
   readonly where: string;
+}
+
+interface PlannedTypeChange {
+  readonly steps: readonly SelectedRows[];
+  readonly typeChange?: TypeChange;
+  readonly warning?: string;
 }
 
 /** Has no steps if the measure has the type already. Throws ValidationException. */
@@ -37,7 +44,7 @@ export function planTypeChange(
   table: TableEntry,
   { state }: CatalogLookup,
   context: PlanContext,
-): { readonly steps: readonly SelectedRows[]; readonly typeChange?: TypeChange } {
+): PlannedTypeChange {
   const {
     type,
     statement: { using },
@@ -46,7 +53,7 @@ export function planTypeChange(
   if (found === undefined && using === undefined) return { steps: [] };
   if (found === undefined)
     throw validation(`'${target}' has the type ${type} already. UPDATE changes its values`);
-  const { typeChange, schema, assignments, where } = found;
+  const { typeChange, before, schema, assignments, where } = found;
   const parsed = parseStatement(`UPDATE ${qualifiedName(table)} SET ${assignments} WHERE ${where}`);
   assert(parsed.kind === 'update', 'an UPDATE');
   const [first, ...others] = parsed.assignments;
@@ -67,7 +74,10 @@ export function planTypeChange(
   assert(analysed.kind === 'change', 'an UPDATE changes rows');
   if (analysed.query.parameters.length > 0) throw validation('USING cannot have parameters');
   const step = selectedRows(analysed.change, lookup, context);
-  return { steps: [{ ...step, isConversion: true }], typeChange };
+  const planned = { steps: [{ ...step, isConversion: true as const }], typeChange };
+  if (using || before !== 'double' || type !== 'bigint') return planned;
+  const warning = `Any fractions of '${target}' have been rounded. USING chooses the conversion, and avoids this warning.`;
+  return { ...planned, warning };
 }
 
 /** USING may give a value to a row that has none. */
@@ -98,6 +108,7 @@ function conversionOf(
     const typeChange = { table, kind: 'measure', name: written, type } as const;
     return {
       typeChange,
+      before,
       schema: schema.retyped(typeChange),
       assignments: `measure_value::${type} = ${convertedText(`measure_value::${before}`, before, type)}, measure_value::${before} = NULL`,
       where: `measure_name = ${quotedText(written)}`,
@@ -121,6 +132,7 @@ function conversionOf(
   }
   return {
     typeChange: { table, kind: 'column', name, type, keepsPosition: true },
+    before: column.type,
     schema: schema.extended({ measures: [], attributes: [{ name: NEW_COLUMN, type }] }),
     assignments: `${NEW_COLUMN} = ${convertedText(quotedName(name), column.type, type)}`,
     where: `${quotedName(name)} IS NOT NULL`,

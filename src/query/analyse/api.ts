@@ -213,8 +213,11 @@ export function analyse(
       return viewStatement(statement, lookup);
     case 'create-rule':
     case 'drop-rule':
-    case 'pause-rule':
-      return analyseRuleChange(statement, (node) => query(node, lookup, 'client'), lookup);
+    case 'pause-rule': {
+      const analysis = new Analysis(lookup);
+      const queryOf = (node: ast.Query) => query(node, lookup, 'client', analysis);
+      return withWarning(analyseRuleChange(statement, queryOf, lookup), analysis);
+    }
     case 'show-alerts':
     case 'show-active-alerts':
       return shownAlerts(statement, lookup);
@@ -324,10 +327,14 @@ function completed(
 ): AnalysedQuery {
   const parameters = inferParameters(relation, analysis.unbound);
   const { lastColumn } = analysis;
-  return withWarning({ kind: 'query', relation, columns, lastColumn, parameters }, analysis);
+  const analysed: AnalysedQuery = { kind: 'query', relation, columns, lastColumn, parameters };
+  return withWarning(analysed, analysis);
 }
 
-function withWarning(analysed: AnalysedQuery, { warnings }: Analysis): AnalysedQuery {
+function withWarning<Analysed extends { readonly warning?: string }>(
+  analysed: Analysed,
+  { warnings }: Analysis,
+): Analysed {
   return warnings === undefined ? analysed : { ...analysed, warning: warnings.join(' ') };
 }
 
@@ -395,11 +402,13 @@ function viewStatement(
     return { kind: 'alter-table', table, change: { kind, isMaterialized, ifExists } };
   }
   const { query: body } = statement;
+  const analysis = new Analysis(lookup);
+  const queryOf = (node: ast.Query) => query(node, lookup, 'view', analysis);
   const change =
     body.kind === 'downsample'
       ? downsampledView(statement, body.every, tableNamed(body.table, lookup).ref)
-      : createdView({ ...statement, query: body }, (node) => query(node, lookup, 'view'), lookup);
-  return { kind: 'alter-table', table, change };
+      : createdView({ ...statement, query: body }, queryOf, lookup);
+  return withWarning<AlteredTable>({ kind: 'alter-table', table, change }, analysis);
 }
 
 function tableNamed(name: ast.QualifiedName, lookup: SchemaLookup): TableSchema {

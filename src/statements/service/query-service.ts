@@ -336,7 +336,9 @@ class Queries implements LocalQueryService {
 function warningOf(prepared: PreparedStatement): string | undefined {
   if (prepared.kind === 'query') return prepared.planned.query.warning;
   if (prepared.kind === 'fixed') return prepared.warning;
-  return prepared.statement.kind === 'change' ? prepared.statement.query.warning : undefined;
+  const { statement } = prepared;
+  if (statement.kind === 'change') return statement.query.warning;
+  return 'warning' in statement ? statement.warning : undefined;
 }
 
 /**

@@ -32,6 +32,20 @@ test('both clients get the warning of a statement that alters a table', async ()
   expect((await query(shorten(3))).stderr).toMatch(/^warning: Rows from before .* are hidden now/);
 });
 
+test('SET DATA TYPE warns when it rounds, unless the statement says how to convert', async () => {
+  await trinoCall(server, 'CREATE SCHEMA lab');
+  await trinoCall(server, 'CREATE TABLE lab.t AS SELECT now() AS time, 1.5e0 AS a, 1.5e0 AS b');
+  const convert = async (column: string, rest: string) =>
+    (await trinoCall(server, `ALTER TABLE lab.t ALTER COLUMN ${column} SET DATA TYPE ${rest}`))
+      .warnings;
+  expect(await convert('a', 'bigint')).toMatchObject([
+    { message: expect.stringContaining("Any fractions of 'a' have been rounded") },
+  ]);
+  expect(await convert('b', 'bigint USING CAST(floor(b) AS bigint)')).toEqual([]);
+  expect(await convert('b', 'double')).toEqual([]);
+  expect((await trinoCall(server, 'SELECT a, b FROM lab.t')).rows).toEqual([[2, 1]]);
+});
+
 test('tessera query prints the warning once', async () => {
   const { code, stderr } = await query(SQL);
   expect(code, stderr).toBe(0);

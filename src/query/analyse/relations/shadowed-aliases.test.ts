@@ -45,6 +45,8 @@ test.each([
   `DELETE FROM iot.copy WHERE time IN (SELECT time FROM (${HOURLY}))`,
   `MERGE INTO iot.copy c USING (SELECT DISTINCT * FROM (${HOURLY})) h ON c.time = h.time AND c.host = 'm'
     WHEN NOT MATCHED THEN INSERT (time, host, v) VALUES (h.time, 'm', h.v)`,
+  `CREATE VIEW iot.hours AS ${HOURLY}`,
+  `CREATE ALERT iot.hot EVERY 1m AS SELECT max(v) AS v FROM (${HOURLY})`,
 ])('a shadowed alias gets a warning: %s', async (sql) => {
   expect((await query(sql)).warning).toBe(WARNING);
 });

@@ -20,6 +20,8 @@ export interface AlteredTable {
     | { readonly kind: 'undelete' }
     | CreateView
     | DropView;
+  /** The warning about the query of a new view. */
+  readonly warning?: string;
 }
 
 /** Dropping a measure depends on the table's rows, so it runs as a mutation instead. */

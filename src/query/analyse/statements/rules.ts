@@ -29,6 +29,8 @@ export interface AnalysedRuleChange {
   readonly change: RuleChange;
   /** The names of the result columns of a new rule. A rule of PromQL has none. */
   readonly columns: readonly string[];
+  /** The warning about the query of a new rule. */
+  readonly warning?: string;
 }
 
 interface RuleQuery {
