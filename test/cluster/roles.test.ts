@@ -108,7 +108,8 @@ test('roles divide the work, and added shards are used and backed up', async () 
   await expect.poll(() => late.acknowledged.size, SOON).toBeGreaterThan(size + 100);
   await late.stop();
   expect([...early.stale, ...late.stale, ...(await late.faultsAt(gateway))]).toEqual([]);
-  expect((await runAt(gateway, 'doctor')).stdout).toContain('No ingest member is running');
+  const doctor = async () => (await runAt(gateway, 'doctor')).stdout;
+  await expect.poll(doctor, SOON).toContain('No ingest member is running');
 
   expect(await query.stop()).toBe(0);
   const [old, current] = await Promise.all([

@@ -122,11 +122,10 @@ test('a cell that is restored to before the move refuses the account, whose old 
   const cause = 'cell1 knows of a move that cell2 has forgotten';
   for (const cell of CELLS) expect(await write(cell, 'd3')).toMatch(RegExp(`^503 .*${cause}`));
   expect(await command('list')).toMatch(RegExp(`^1 .*refused: .*${cause}`, 's'));
-  const { stdout } = await runCommand(['doctor', '--endpoint', urlOf('cell2')], {
-    AWS_ACCESS_KEY_ID: key.accessKeyId,
-    AWS_SECRET_ACCESS_KEY: key.secretAccessKey,
-  });
-  expect(stdout).toContain(`The cells disagree about account ${key.accountId}`);
+  const signed = { AWS_ACCESS_KEY_ID: key.accessKeyId, AWS_SECRET_ACCESS_KEY: key.secretAccessKey };
+  const doctor = async () =>
+    (await runCommand(['doctor', '--endpoint', urlOf('cell2')], signed)).stdout;
+  await expect.poll(doctor).toContain(`The cells disagree about account ${key.accountId}`);
   expect(await command('move', '--to', 'cell1')).toContain(cause);
   expect(await command('remove', '--from', 'cell1', '--keep', '0')).toContain(cause);
 
