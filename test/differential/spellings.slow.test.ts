@@ -5,6 +5,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { TableSchema } from '../../src/catalog/api.ts';
 import { Random } from '../fuzz/random.ts';
+import { inTurns } from '../harness/scale.ts';
 import { testSeed } from '../support/test-seed.ts';
 import { expectReferenceResult } from './compare.ts';
 import { Database } from './database.ts';
@@ -15,6 +16,7 @@ import { operatorsOf } from './plans/golden-plans.ts';
 let database: Database;
 const dataset = datasetOf(0);
 const layouts = someLayouts(new Random(testSeed));
+const nextLayouts = inTurns(layouts, layouts.length);
 const SECONDS = Math.ceil(dataset.spanMs / 20_000);
 const MIDDLE = `from_milliseconds(${dataset.startMs + dataset.spanMs})`;
 
@@ -60,7 +62,7 @@ async function planOf(sql: string): Promise<readonly string[]> {
 async function expectAlike(expected: string, spellings: readonly string[]): Promise<void> {
   const plans = [];
   for (const spelling of spellings) {
-    for (const layout of layouts)
+    for (const layout of nextLayouts())
       await expectReferenceResult(database, spelling.replaceAll('$', `iot.${layout}`));
     plans.push(await planOf(spelling.replaceAll('$', 'iot.hot')));
   }

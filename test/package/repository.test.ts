@@ -9,6 +9,7 @@ import { cp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { inTurns } from '../harness/scale.ts';
 import { npmPackages } from '../support/clients/installed-tools.ts';
 import {
   expectAction,
@@ -68,34 +69,36 @@ describe('a clone that is linked or packed', () => {
     clone = newClone('clone');
   });
 
-  describe.each([NEWEST_NPM, ...OLDER_NPMS])('with npm %s', (npm) => {
-    test('is installed globally', async () => {
-      const { cwd, programs } = newProject(npm);
-      const install = `npm_config_prefix=${cwd} ${documented('a clone, globally')}`;
-      expect(await shell('npm --version', { cwd, programs })).toBe(`${npm}\n`);
-      await shell(install, { cwd: clone, programs });
-      expect(await shell('bin/tessera --version', { cwd, programs })).toBe(`${VERSION}\n`);
-    });
+  const nextOlder = inTurns(OLDER_NPMS, OLDER_NPMS.length);
+  const withNpms = (name: string, run: (npm: string) => Promise<void>) =>
+    test.each([NEWEST_NPM, ...nextOlder()])(`${name}, with npm %s`, run);
 
-    test('is imported by a project', async () => {
-      if (npm === NEWEST_NPM) rmSync(join(clone, 'dist'), { recursive: true, force: true });
-      const project = newProject(npm);
-      await shell(documented('a clone, in a project', clone), project);
-      expect(await shell('node suite.mjs', project)).toBe('true\n');
-    });
+  withNpms('is installed globally', async (npm) => {
+    const { cwd, programs } = newProject(npm);
+    const install = `npm_config_prefix=${cwd} ${documented('a clone, globally')}`;
+    expect(await shell('npm --version', { cwd, programs })).toBe(`${npm}\n`);
+    await shell(install, { cwd: clone, programs });
+    expect(await shell('bin/tessera --version', { cwd, programs })).toBe(`${VERSION}\n`);
+  });
 
-    test('is installed as a tarball, from a file and from a URL', async () => {
-      const [byFile, byUrl] = [newProject(npm), newProject(npm)];
-      const name = await shell('npm pack --silent', { ...byFile, cwd: clone });
-      const file = join(clone, name.trim());
-      const url = await serveFile(file);
-      await shell(documented('a tarball', file), byFile);
-      await shell(documented('the URL of a tarball', url), byUrl);
-      for (const project of [byFile, byUrl]) {
-        expect(await shell('npx --no -- tessera --version', project)).toBe(`${VERSION}\n`);
-      }
-      if (npm === NEWEST_NPM) await expectAction(url, newProject(npm));
-    });
+  withNpms('is imported by a project', async (npm) => {
+    if (npm === NEWEST_NPM) rmSync(join(clone, 'dist'), { recursive: true, force: true });
+    const project = newProject(npm);
+    await shell(documented('a clone, in a project', clone), project);
+    expect(await shell('node suite.mjs', project)).toBe('true\n');
+  });
+
+  withNpms('is installed as a tarball, from a file and from a URL', async (npm) => {
+    const [byFile, byUrl] = [newProject(npm), newProject(npm)];
+    const name = await shell('npm pack --silent', { ...byFile, cwd: clone });
+    const file = join(clone, name.trim());
+    const url = await serveFile(file);
+    await shell(documented('a tarball', file), byFile);
+    await shell(documented('the URL of a tarball', url), byUrl);
+    for (const project of [byFile, byUrl]) {
+      expect(await shell('npx --no -- tessera --version', project)).toBe(`${VERSION}\n`);
+    }
+    if (npm === NEWEST_NPM) await expectAction(url, newProject(npm));
   });
 });
 

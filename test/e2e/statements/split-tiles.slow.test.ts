@@ -7,6 +7,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import type { TileId } from '../../../src/base/brand.ts';
 import { hash32 } from '../../../src/base/bytes/hash.ts';
 import type { CatalogState, TileOperation } from '../../../src/catalog/api.ts';
+import { scaled } from '../../harness/scale.ts';
 import { point, retention, startClockedServer } from '../../support/servers/clocked-server.ts';
 import { editCatalog } from '../../support/servers/edit-catalog.ts';
 
@@ -63,12 +64,16 @@ async function splitTable(key: keyof typeof KEYS, args: readonly string[]) {
   return { clocked, startMs, write };
 }
 
-test.each([
-  ['measure', 'hot'],
+/** The first two have each partition key and each state of the rows. */
+const CASES = [
   ['host', 'hot'],
   ['measure', 'offloaded'],
+  ['measure', 'hot'],
   ['host', 'offloaded'],
-] as const)('with the partition key %s, %s rows move to their new tiles', async (key, rows) => {
+] as const;
+const cases = CASES.slice(0, scaled(CASES.length, 2));
+
+test.each(cases)('with the key %s, %s rows move to their new tiles', async (key, rows) => {
   const args = rows === 'offloaded' ? ['--resident-tiles', '0'] : [];
   const { clocked, startMs, write } = await splitTable(key, args);
   const totals = (where: string) =>
