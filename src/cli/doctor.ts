@@ -140,7 +140,7 @@ function get(target: Pick<ServerAddress, 'url' | 'running'>): Promise<IncomingMe
   const send = agent === undefined ? getPlainly : getSecurely;
   const signal = AbortSignal.timeout(DOCTOR_WAIT_MS_MAX);
   return new Promise((resolve, reject) => {
-    const url = new URL('ready', `${target.url}/`);
+    const url = new URL('ready?fresh', `${target.url}/`);
     send(url, { signal, ...(agent && { agent }) }, resolve).on('error', reject);
   });
 }

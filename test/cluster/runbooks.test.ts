@@ -176,7 +176,7 @@ test('a zone is replaced by one with another name, and its member is forgotten',
     await system.close();
     await untilReplicatedOn('acd');
     expect(await run('cluster', 'forget', 'member-b')).toMatchObject({ code: 0 });
-    // A process repeats its findings for a few seconds (FINDINGS_FRESH_MS).
+    // The other members learn of this a moment later.
     await vi.waitFor(async () => {
       const { stdout } = await run('doctor');
       expect(stdout).toContain('member-d');

@@ -37,7 +37,11 @@ export function operateRoutes(options: OperateOptions): readonly BufferedRoute[]
     {
       method: 'GET',
       path: '/ready',
-      handle: async () => readyPage(options.readiness, await findings.current()),
+      async handle(_, { query }) {
+        // An operator who has just repaired something must not be told to repair it again.
+        if (query.has('fresh')) await findings.evaluate();
+        return readyPage(options.readiness, await findings.current());
+      },
     },
     {
       method: 'GET',

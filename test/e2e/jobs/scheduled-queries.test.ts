@@ -394,9 +394,10 @@ test('a scheduled query whose time range begins within a bin is reported', async
   expect(await cutting()).toEqual(['bins-cut']);
   expect(server.log()).toMatch(/"query":"bins-cut-\w+","bin":"[^"]*:00:00.000Z".*read only a part/);
   const doctor = async () => (await runCommand(['doctor', '--data', server.dataDir])).stdout;
-  await expect.poll(doctor, { timeout: 60_000 }).toMatch(/bins-cut-\w+.* begins within a bin/s);
+  expect(await doctor()).toMatch(/bins-cut-\w+.* begins within a bin/s);
   await server.query.send(new DeleteScheduledQueryCommand({ ScheduledQueryArn: arn }));
   expect(await cutting()).toEqual([]);
+  expect(await doctor()).not.toContain('bins-cut');
 });
 
 test('a server that sends no notifications says so when a new query names a topic', async () => {
