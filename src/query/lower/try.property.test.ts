@@ -21,44 +21,46 @@ const ROWS: readonly (number | null)[] = [0, 3, -7, 2147483647, -2147483648, nul
 const MAX = 2147483647;
 const FAILED = Symbol('failed');
 
-/** Evaluates an expression for a value of `x`. Throws FAILED. */
-type Evaluate = (x: number | null) => number | null;
+type Outcome = number | null | typeof FAILED;
 
 interface Case {
   readonly sql: string;
-  readonly evaluate: Evaluate;
+  /** The outcomes that are right for a value of `x`. */
+  readonly evaluate: (x: number | null) => readonly Outcome[];
 }
 
-type Condition = { readonly sql: string; readonly holds: (x: number | null) => boolean | null };
-
-function integer(value: number): number {
-  if (value > MAX || value < -MAX - 1) throw FAILED;
-  return value;
+interface Condition {
+  readonly sql: string;
+  readonly holds: (x: number | null) => readonly (boolean | typeof FAILED)[];
 }
 
-const OPERATIONS: Readonly<Record<string, (a: number, b: number) => number>> = {
+const integer = (value: number): Outcome => (value > MAX || value < -MAX - 1 ? FAILED : value + 0);
+
+const OPERATIONS = {
   '+': (a, b) => integer(a + b),
   '-': (a, b) => integer(a - b),
-  '*': (a, b) => integer(a * b) + 0,
-  '/': (a, b) => {
-    if (b === 0) throw FAILED;
-    return integer(Math.trunc(a / b)) + 0;
-  },
-  '%': (a, b) => {
-    if (b === 0) throw FAILED;
-    return (a % b) + 0;
-  },
-};
+  '*': (a, b) => integer(a * b),
+  '/': (a, b) => (b === 0 ? FAILED : integer(Math.trunc(a / b))),
+  '%': (a, b) => (b === 0 ? FAILED : integer(a % b)),
+} satisfies Record<string, (a: number, b: number) => Outcome>;
+type Sign = keyof typeof OPERATIONS;
+const SIGNS = Object.keys(OPERATIONS) as Sign[];
 
-const column: Case = { sql: 'x', evaluate: (x) => x };
-const constant = (value: number): Case => ({ sql: `${value}`, evaluate: () => value });
+const column: Case = { sql: 'x', evaluate: (x) => [x] };
+const constant = (value: number): Case => ({ sql: `${value}`, evaluate: () => [value] });
 
-function binary([left, sign, right]: readonly [Case, string, Case]): Case {
+function binary([left, sign, right]: readonly [Case, Sign, Case]): Case {
+  const apply = (a: Outcome, b: Outcome): Outcome[] => {
+    // After an operand that is NULL, DuckDB skips the next one in some plans and not in others.
+    if (a === null && b === FAILED) return [null, FAILED];
+    if (a === FAILED || b === FAILED) return [FAILED];
+    return [a === null || b === null ? null : OPERATIONS[sign](a, b)];
+  };
   return {
     sql: `(${left.sql} ${sign} ${right.sql})`,
     evaluate(x) {
-      const [a, b] = [left.evaluate(x), right.evaluate(x)];
-      return a === null || b === null ? null : (OPERATIONS[sign]?.(a, b) ?? null);
+      const rights = right.evaluate(x);
+      return [...new Set(left.evaluate(x).flatMap((a) => rights.flatMap((b) => apply(a, b))))];
     },
   };
 }
@@ -66,34 +68,26 @@ function binary([left, sign, right]: readonly [Case, string, Case]): Case {
 function tried({ sql, evaluate }: Case): Case {
   return {
     sql: `TRY(${sql})`,
-    evaluate(x) {
-      try {
-        return evaluate(x);
-      } catch (error) {
-        if (error === FAILED) return null;
-        throw error;
-      }
-    },
+    evaluate: (x) => evaluate(x).map((outcome) => (outcome === FAILED ? null : outcome)),
   };
 }
 
 function coalesced(values: readonly Case[]): Case {
+  const from = (at: number, x: number | null): readonly Outcome[] =>
+    values[at]?.evaluate(x).flatMap((outcome) => outcome ?? from(at + 1, x)) ?? [null];
   return {
     sql: `COALESCE(${values.map(({ sql }) => sql).join(', ')})`,
-    evaluate(x) {
-      for (const { evaluate } of values) {
-        const value = evaluate(x);
-        if (value !== null) return value;
-      }
-      return null;
-    },
+    evaluate: (x) => from(0, x),
   };
 }
 
 function chosen([condition, first, second]: readonly [Condition, Case, Case]): Case {
   return {
     sql: `(CASE WHEN ${condition.sql} THEN ${first.sql} ELSE ${second.sql} END)`,
-    evaluate: (x) => (condition.holds(x) ? first.evaluate(x) : second.evaluate(x)),
+    evaluate: (x) =>
+      condition
+        .holds(x)
+        .flatMap((holds) => (holds === FAILED ? [FAILED] : (holds ? first : second).evaluate(x))),
   };
 }
 
@@ -101,22 +95,22 @@ const { value } = fc.letrec<{ value: Case; condition: Condition }>((tie) => ({
   value: fc.oneof(
     { depthSize: 'small', withCrossShrink: true },
     fc.constantFrom(column, column, constant(0), constant(1), constant(7), constant(MAX)),
-    fc.tuple(tie('value'), fc.constantFrom(...Object.keys(OPERATIONS)), tie('value')).map(binary),
+    fc.tuple(tie('value'), fc.constantFrom(...SIGNS), tie('value')).map(binary),
     tie('value').map(tried),
     fc.array(tie('value'), { minLength: 2, maxLength: 3 }).map(coalesced),
     fc.tuple(tie('condition'), tie('value'), tie('value')).map(chosen),
   ),
   condition: fc.oneof(
-    fc.constant<Condition>({ sql: 'x IS NULL', holds: (x) => x === null }),
+    fc.constant<Condition>({ sql: 'x IS NULL', holds: (x) => [x === null] }),
     // The other side of the comparison is not a constant. DuckDB would solve `x + 7 > 7` for x, and
     // miss an overflow and the NULLs of an expression that has no value.
     tie('value').map(
       ({ sql, evaluate }): Condition => ({
         sql: `${sql} < x`,
-        holds(x) {
-          const value = evaluate(x);
-          return value === null || x === null ? null : value < x;
-        },
+        holds: (x) =>
+          evaluate(x).map((value) =>
+            value === FAILED ? FAILED : value !== null && x !== null && value < x,
+          ),
       }),
     ),
   ),
@@ -139,13 +133,11 @@ async function answers(columns: readonly string[]): Promise<unknown> {
   }
 }
 
-function expected(cases: readonly Case[]): unknown {
-  try {
-    return ROWS.map((x) => cases.map(({ evaluate }) => evaluate(x)));
-  } catch (error) {
-    if (error === FAILED) return FAILED;
-    throw error;
-  }
+async function expectRightAnswers(cases: readonly Case[]): Promise<void> {
+  const outcomes = ROWS.map((x) => cases.map(({ evaluate }) => evaluate(x)));
+  const rows = await answers(cases.map(({ sql }) => sql));
+  if (rows === FAILED) expect(outcomes.flat(2)).toContain(FAILED);
+  else expect(rows).toEqual(outcomes.map((row) => row.map((each) => expect.toBeOneOf([...each]))));
 }
 
 test('what is reached is evaluated, and nothing else', async () => {
@@ -154,11 +146,22 @@ test('what is reached is evaluated, and nothing else', async () => {
       // The first expression occurs both in and outside of TRY and COALESCE.
       const cases = [tried(a), coalesced([tried(b), a]), tried(binary([a, '+', b])), tried(b)];
       const safe = [tried(a), tried(coalesced([b, a])), tried(binary([a, '+', b])), tried(b)];
-      expect(await answers(cases.map(({ sql }) => sql))).toEqual(expected(cases));
-      expect(await answers(safe.map(({ sql }) => sql))).toEqual(expected(safe));
+      await expectRightAnswers(cases);
+      await expectRightAnswers(safe);
     }),
     { numRuns: scaled(150), seed: 20240229 },
   );
+});
+
+test.each([
+  [`${MAX} + (x + 7)`, -7, MAX],
+  [`x + 7 + ${MAX}`, -8, MAX - 1],
+  [`${MAX} + IF(true, x + 7, x)`, -7, MAX],
+  [`(x + 8) * ${MAX} * 2`, -8, 0],
+  ['CAST(x AS bigint) * 4000000000 * 4000000000', 0, 0n],
+])('%s is computed in the order in which it is written', async (text, x, result) => {
+  const sql = `SELECT ${text}, TRY(${text}) FROM (VALUES (${x}), (${x})) AS t (x) LIMIT 1`;
+  expect(await runLowered(engine, lowered(sql), () => [])).toEqual([[result, result]]);
 });
 
 test('casts that fail in many rows are tried one by one', async () => {

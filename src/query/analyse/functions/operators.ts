@@ -49,6 +49,18 @@ const infix =
     `(${a} ${sign} ${b})`;
 
 /**
+ * Addition or multiplication of integers. DuckDB combines the constants of a chain first, so that
+ * `(x + 7) + 2147483647` would overflow even where x is negative. It does not treat a call of the
+ * operator's function as a part of a chain.
+ */
+function inWrittenOrder(sign: '+' | '*', functionName: 'add' | 'multiply'): SqlTextOf {
+  return ([a = '', b = '']) => {
+    const mayBeChain = a.includes(` ${sign} `) || b.includes(` ${sign} `);
+    return mayBeChain ? `${functionName}(${a}, ${b})` : `(${a} ${sign} ${b})`;
+  };
+}
+
+/**
  * Integer division and remainder. Dividing by zero is an error unless the dividend is NULL. The
  * remainder by -1 is 0 and never overflows.
  */
@@ -198,7 +210,7 @@ const likeWithEscape: SqlTextOf = (args) =>
   );
 
 const INTEGERS = ['(integer, integer) -> integer', '(bigint, bigint) -> bigint'];
-const NUMBERS = [...INTEGERS, '(double, double) -> double'];
+const DOUBLES = ['(double, double) -> double'];
 const COMPARABLE = ['<T comparable>(T, T) -> boolean'];
 const ORDERABLE = ['<T orderable>(T, T) -> boolean'];
 const DAYS = 'interval day to second';
@@ -209,7 +221,6 @@ type Row = readonly [operator: Operator, signatures: readonly string[], text: Sq
 
 /** Addition and subtraction for times and intervals. */
 const moving = (['+', '-'] as const).flatMap((sign): readonly Row[] => [
-  [sign, NUMBERS, infix(sign)],
   [sign, [`(timestamp, ${DAYS}) -> timestamp`], infix(sign)],
   [sign, [`(date, ${DAYS}) -> date`], dateDays(sign)],
   [sign, [`(time, ${DAYS}) -> time`], timeOfDay(sign)],
@@ -226,6 +237,9 @@ const swapped =
     text([b, a], ...rest);
 
 const ROWS: readonly Row[] = [
+  ['+', INTEGERS, inWrittenOrder('+', 'add')],
+  ['+', DOUBLES, infix('+')],
+  ['-', [...INTEGERS, ...DOUBLES], infix('-')],
   ...moving,
   ['+', [`(${DAYS}, timestamp) -> timestamp`], infix('+')],
   ['+', [`(${DAYS}, date) -> date`], swapped(dateDays('+'))],
@@ -246,7 +260,8 @@ const ROWS: readonly Row[] = [
     [`(date, date) -> ${DAYS}`],
     ([a, b]) => `(CAST(${a} - ${b} AS BIGINT) * ${NANOS_PER_DAY})`,
   ],
-  ['*', NUMBERS, infix('*')],
+  ['*', INTEGERS, inWrittenOrder('*', 'multiply')],
+  ['*', DOUBLES, infix('*')],
   ['*', [`(${DAYS}, bigint) -> ${DAYS}`, `(bigint, ${DAYS}) -> ${DAYS}`], infix('*')],
   ['*', [`(${DAYS}, double) -> ${DAYS}`, `(double, ${DAYS}) -> ${DAYS}`], scaled('*', 'BIGINT')],
   ['*', [`(${MONTHS}, integer) -> ${MONTHS}`, `(integer, ${MONTHS}) -> ${MONTHS}`], infix('*')],
@@ -256,12 +271,12 @@ const ROWS: readonly Row[] = [
     scaled('*', 'INTEGER'),
   ],
   ['/', INTEGERS, divide('//')],
-  ['/', ['(double, double) -> double'], infix('/')],
+  ['/', DOUBLES, infix('/')],
   ['/', [`(${DAYS}, bigint) -> ${DAYS}`, `(${MONTHS}, integer) -> ${MONTHS}`], divide('//')],
   ['/', [`(${DAYS}, double) -> ${DAYS}`], scaled('/', 'BIGINT')],
   ['/', [`(${MONTHS}, double) -> ${MONTHS}`], scaled('/', 'INTEGER')],
   ['%', INTEGERS, divide('%')],
-  ['%', ['(double, double) -> double'], infix('%')],
+  ['%', DOUBLES, infix('%')],
   ['negate', ['(integer) -> integer', `(${MONTHS}) -> ${MONTHS}`], negateChecked('integer')],
   ['negate', ['(bigint) -> bigint', `(${DAYS}) -> ${DAYS}`], negateChecked('bigint')],
   ['negate', ['(double) -> double'], ([a]) => `(- ${a})`],
