@@ -52,8 +52,8 @@ const DETECTIONS: Readonly<Record<BugName, Detection>> = {
   'uncommitted-rows-visible': { steps: 9, competes: ['log'], violation: /no order explains/ },
   'delete-undone': { steps: 20, competes: ['keyed', 'lookup'], violation: /no order explains/ },
   'retry-appended-again': {
-    steps: 30,
-    faults: [KILL, 'a WAL append fails'],
+    steps: 20,
+    faults: ['responses get lost'],
     competes: ['log', 'samples'],
     violation: /rows were appended to \w+, but/,
   },

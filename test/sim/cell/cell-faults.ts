@@ -49,6 +49,7 @@ export class CellFaults {
       [12, 'all connections are there', () => void network.heal()],
       [4, 'the metadata get another leader', () => this.#elect()],
       [4, 'heartbeats get lost', () => this.#lose()],
+      [2, 'responses get lost', () => this.#reset()],
       [4, 'the store refuses requests', () => this.#refuse()],
       [4, 'streams change their leaders', () => this.#change()],
       [4, 'something is slow', () => this.#slow()],
@@ -292,6 +293,13 @@ export class CellFaults {
     const { network } = this.#cell.ground;
     network.lostOneIn = this.#random.integer(2) === 0 ? 0 : 5;
     return network.lostOneIn === 0 ? 'all heartbeats arrive' : 'heartbeats get lost or come twice';
+  }
+
+  /** The member has done the work, and the gateway cannot know that. */
+  #reset(): string {
+    const oneIn = 3 + this.#random.integer(4);
+    this.#cell.ground.network.resetOneIn = oneIn;
+    return `one in ${oneIn} responses to gateways is lost`;
   }
 
   #refuse(): string {

@@ -1,7 +1,7 @@
 /**
  * Plausible bugs that can be injected into every member of a simulated cell, by wrapping its ports
  * or the objects that the composition root has built. A simulation that missed them would prove
- * nothing, so the injected-bugs-*.test.ts files check that each one is found.
+ * nothing, so test/soak/injected-bugs.test.ts checks that each one is found.
  */
 
 import { Registry } from 'prom-client';
@@ -211,6 +211,7 @@ function startRivalScheduler({ member, parts }: StartedMember): void {
     registry: new Registry(),
     catalog: {
       accounts: () => stores.catalog.accounts(),
+      compatibility: stores.catalog.compatibility,
       forAccount,
       state: { tables: new Map() },
       onChange: () => () => {},

@@ -80,10 +80,12 @@ export class RestoredTable {
     const { table, state } = this.#source!;
     const { backup, directory: stagingDir } = this.#ground;
     this.#sdk.trace(`client: restores ${table.name} as ${name}`);
+    // With the retention of their source, both copies would be empty at the end of a long run.
+    const lasting = { ...table, retention: { ...table.retention, magneticDays: 365 } };
     const uploaded = await uploadTable({
       table,
       tiles: await withAllResident(state.tiles, [table.id], copiesIn(backup)),
-      createRequest: createTableRequest(table, { database: table.database, table: name }),
+      createRequest: createTableRequest(lasting, { database: table.database, table: name }),
       call: async (operation, body) => (await this.#sdk.call(operation, Buffer.from(body))).answer,
       fetch: (object, path) => fetchCopy(backup, object, { disk: nodeDisk, path }),
       stagingDir,

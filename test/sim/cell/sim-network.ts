@@ -57,6 +57,8 @@ export class SimNetwork {
   readonly #failedLinks = new Map<string, LinkFailure>();
   /** One in this many heartbeats is lost, and as many are duplicated or late; 0 for none. */
   lostOneIn = 0;
+  /** One in this many responses to a gateway is lost with its connection; 0 for none. */
+  resetOneIn = 0;
   /**
    * This member sends heartbeats as older versions do. Others therefore request rows from it
    * instead of groups, and do not learn its log positions or its role. Nor does it learn theirs.
@@ -95,6 +97,7 @@ export class SimNetwork {
     this.#failedLinks.clear();
     this.overlooked = undefined;
     this.#slowMs.clear();
+    this.resetOneIn = 0;
   }
 
   isCut(from: string, to: string): boolean {
@@ -249,6 +252,9 @@ export class SimNetwork {
       });
       const page = await Promise.race([answer, broken]).finally(forget);
       await this.reach(to, from);
+      const mayReset = this.resetOneIn > 0 && from.startsWith('g-');
+      if (mayReset && this.#random.integer(this.resetOneIn) === 0)
+        throw new Error(`ECONNRESET ${to}: its response is lost`);
       return page;
     };
     const given = new Promise<never>((_, reject) => {
