@@ -12,7 +12,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFailed, onTestFinished, test } from 'vitest';
 import { testSetting } from '../harness/environment.ts';
-import { scaled } from '../harness/scale.ts';
+import { scaled, testScale } from '../harness/scale.ts';
 import { metric } from '../support/servers/metric.ts';
 import { startNotificationReceiver } from '../support/servers/notification-receiver.ts';
 import { makeDataDir, runCommand, startTessera } from '../support/servers/tessera.ts';
@@ -26,7 +26,9 @@ import { grown, mediansOf, takeVitals, type Vitals } from './endurance/vitals.ts
 const DURATION_MS = Number(testSetting('TESSERA_ENDURANCE_SECONDS') ?? scaled(60)) * 1000;
 /** By then the first rows have expired, and their files have left the store. */
 const STEADY_DAY = 56;
-const DAYS_MIN = scaled(68, 4);
+/** Two days include a crash and a move. */
+const DAYS_MIN = testScale < 1 ? 2 : 68;
+const DAY_MS_MAX = 300_000;
 const isSteadyInTheEnd = DAYS_MIN > STEADY_DAY;
 const [CRASH_EVERY_DAYS, MOVE_EVERY_DAYS] = [3, 4];
 
@@ -34,7 +36,7 @@ const isCluster = testSetting('TESSERA_ENDURANCE_OF') === 'cluster';
 const [name, start] = isCluster ? ['a cluster', threeZones] : ['a server', oneServer];
 
 test(`${name} endures at least ${DAYS_MIN} days`, {
-  timeout: DURATION_MS + 3_600_000,
+  timeout: DURATION_MS + (DAYS_MIN + 2) * DAY_MS_MAX,
 }, async () => {
   const directory = await makeDataDir();
   onTestFinished(() => rm(directory, { recursive: true }));
@@ -67,7 +69,7 @@ test(`${name} endures at least ${DAYS_MIN} days`, {
   for (let day = 1, progress = 0; progress < 1; day++) {
     await Promise.all([
       runDay(fleet),
-      progress < 1 / 3 && day % CRASH_EVERY_DAYS === 0 && crash(),
+      progress < 1 / 3 && day % CRASH_EVERY_DAYS === 1 && crash(),
       day % MOVE_EVERY_DAYS === 2 && visitor.move(),
     ]);
     await auditAlerts(fleet, webhook);

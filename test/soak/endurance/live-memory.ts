@@ -58,7 +58,7 @@ const GROWTH_MB_MAX: Readonly<
   // Some lists are limited by their length, fill slowly, and are not reported by any metric.
   // A cluster also keeps up to 16 MiB of the metadata log, 8 MiB of unread WAL messages for each
   // lane, and an entry for each file of the disk cache.
-  objects: (days, isCluster) => (isCluster ? 35 + 0.3 * days : 10 + 0.1 * days),
+  objects: (days, isCluster) => (isCluster ? 20 : 10) + 0.1 * days,
   // A thread allocates its own slabs of 16 MiB when it first needs them. This allows for four.
   slabs: () => 68,
   // DuckDB keeps up to 8 MB of entries for freed blocks in its eviction queue before it purges any.
