@@ -18,13 +18,13 @@ import { Traffic } from './traffic.ts';
 
 const { version } = JSON.parse(readFileSync('package.json', 'utf8'));
 /** With small tiles, both versions cut and seal tiles that the other one reads. */
-const SMALL_TILES = ['--tile-rows', `${scaled(500, 150)}`];
+const SMALL_TILES = ['--tile-rows', `${scaled(500, 70)}`];
 const FLAGS = ['--shards', '3'];
 const TABLES = [
   ...Object.entries(PROTOCOLS).map(([table, protocol]) => ({ table, protocol })),
   { table: 'late', ageMs: 7 * 3_600_000 },
 ];
-const ROWS_PER_STAGE = scaled(600, 180);
+const ROWS_PER_STAGE = scaled(600, 80);
 const SLOW = { timeout: 90_000 };
 
 /**

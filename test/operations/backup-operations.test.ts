@@ -128,7 +128,7 @@ test('a failing backup shows in /ready, doctor, SHOW BACKUPS and the exit code',
   await expect.poll(() => clocked.metric('tessera_backup_failing')).toBe(1);
   expect(await clocked.metric('tessera_backup_lag_seconds')).toBeGreaterThan(0);
   expect((await clocked.rows('SHOW BACKUPS'))[0]?.[8]).toContain('ENOTDIR');
-  const ready = async () => await (await fetch(`${clocked.server.url}/ready`)).text();
+  const ready = async () => await (await fetch(`${clocked.server.url}/ready?fresh`)).text();
   await expect.poll(ready).toContain('backup-failing');
   const doctor = await runCommand(['doctor', '--data', clocked.server.dataDir]);
   expect(doctor).toMatchObject({

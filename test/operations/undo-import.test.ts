@@ -20,7 +20,7 @@ let clocked: ClockedServer;
 let now: number;
 
 beforeAll(async () => {
-  clocked = await startClockedServer({});
+  clocked = await startClockedServer({ tileRows: 1000 });
   await clocked.createTable('loads', {
     MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true },
   });

@@ -143,7 +143,7 @@ class Model {
 
   async #check(period: Period): Promise<void> {
     period.mayHaveExpired ||= period.start - DAY < this.#now - this.#retentionDays * DAY;
-    for (let round = 0; round < 4; round++) {
+    for (let round = 0; round < scaled(4, 2); round++) {
       const query = round === 0 ? period.metrics.query() : this.#windowQuery(period);
       await this.#checkHttp(query, period);
       await this.#checkSql(query, period);

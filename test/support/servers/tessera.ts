@@ -40,8 +40,8 @@ export interface Tessera {
   /** SIGTERM; resolves with the exit code. */
   stop(): Promise<number | null>;
   /**
-   * Calls stop() and removes the data directory. Dispose servers that share one in reverse start
-   * order.
+   * Ends the process and removes the data directory. Dispose servers that share one in reverse
+   * start order.
    */
   dispose(): Promise<void>;
 }
@@ -159,7 +159,10 @@ export async function startTessera(options: StartOptions = {}): Promise<Tessera>
       return isLost && hasStopped.test(output.stderr) ? 0 : code;
     },
     dispose: async () => {
-      await end('SIGTERM');
+      // An orderly stop is wasted on data that is removed next, unless the process also has child
+      // processes to end or a temporary directory to remove.
+      const mayCleanUp = options.launcher || options.command || args.includes('--in-memory');
+      await end(mayCleanUp ? 'SIGTERM' : 'SIGKILL');
       await rm(dataDir, { recursive: true, force: true });
     },
   };
