@@ -16,6 +16,7 @@ import {
   type CatalogState,
   type ImportsRecorded,
   type OpenInsert,
+  openInsert,
   type TableEntry,
 } from '../catalog/api.ts';
 import type { Mutation } from '../mutations/api.ts';
@@ -62,6 +63,7 @@ export class Transaction {
   #change: { readonly mutation: Mutation; readonly queueMsMax: number | undefined } | undefined;
   #recordImports: AppendOptions['recordImports'];
   #hasAltered = false;
+  #hasOpened = false;
   #countsEqualRows = false;
 
   constructor(context: CommitContext, deps: TransactionDeps, rollback: Rollback) {
@@ -79,6 +81,16 @@ export class Transaction {
   /** Whether it appends or changes rows, even if there turn out to be none. */
   get isAboutRows(): boolean {
     return (this.#appended ?? this.#change) !== undefined;
+  }
+
+  /**
+   * Whether recovery or another attempt has rolled back the creation of its table. Its writes then
+   * fail as if a user had dropped the table, although a retry would succeed.
+   */
+  get hasLostItsTable(): boolean {
+    if (!this.#insert?.createsTable || !this.#hasOpened) return false;
+    const open = openInsert(this.#deps.catalog.state.inserts, this.id);
+    return open === undefined || open.isAborted === true;
   }
 
   /** Makes a change of the catalog, on its latest state. `change` may resolve with 'unchanged'. */
@@ -109,6 +121,7 @@ export class Transaction {
       ...(read && { readAt: read.position }),
     };
     await log.openInsert(this.#insert, retry, read);
+    this.#hasOpened = true;
     await publish?.();
     // No member may get a row before it knows that it has to hide it.
     await catalogBarrier();

@@ -146,6 +146,29 @@ test.each([
   expect(catalog.own.table({ database: 'iot', table }).schema.measureNames).toEqual([]);
 });
 
+test.each(['before', 'after'])(
+  'CREATE TABLE AS can be retried if it is rolled back %s its table appears',
+  async (when) => {
+    const { catalog } = database.world;
+    const table = `t${++tables}`;
+    const other = newTransactions({ ...database.transactionDeps });
+    let isRolledBack = false;
+    watchCommits(async () => {
+      const hasTable = catalog.own.findTable({ database: 'iot', table }) !== undefined;
+      const isDue = catalog.state.inserts.open.length > 0 && hasTable === (when === 'after');
+      if (isRolledBack || !isDue) return;
+      isRolledBack = true;
+      await other.start();
+      await other.stop();
+    });
+    const sql = `CREATE TABLE iot.${table} AS SELECT now() AS time, 1 AS v`;
+    await expect(database.execute(sql)).rejects.toThrow('interrupted by a failover');
+    await database.execute(sql);
+    const count = await database.query(`SELECT count(*) FROM iot.${table}`);
+    expect(count).toMatchObject({ rows: [['1']] });
+  },
+);
+
 test('a statement that takes hours notices that another attempt has committed meanwhile', async () => {
   const { catalog, clock } = database.world;
   const { transactions, engine } = database.changes;

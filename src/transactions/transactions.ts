@@ -21,7 +21,13 @@ import { Rollback } from './rollback.ts';
 import type { TransactionDeps } from './transaction.ts';
 import { Transaction } from './transaction.ts';
 import type { Committed, RetryKey } from './transaction-log.ts';
-import { committedWith, openAttempts, TransactionLog, transactionIdOf } from './transaction-log.ts';
+import {
+  committedWith,
+  interrupted,
+  openAttempts,
+  TransactionLog,
+  transactionIdOf,
+} from './transaction-log.ts';
 
 export interface TransactionsDeps extends TransactionDeps, RecoveryDeps {
   readonly timers: TransactionDeps['timers'];
@@ -127,7 +133,9 @@ export class Transactions {
           this.#audit(request, transaction.isAboutRows ? own : undefined);
         return own;
       } catch (error) {
-        throw await this.#aborted(transaction, request, request.clientError?.(error) ?? error);
+        const isInterrupted = transaction.hasLostItsTable && !signal.aborted;
+        const failure = isInterrupted ? interrupted() : (request.clientError?.(error) ?? error);
+        throw await this.#aborted(transaction, request, failure);
       }
     });
     // The sender relies on the change from now on, even if someone else has made it.

@@ -81,8 +81,13 @@ test('an account moves under writes, and its cell starts while the cells file is
   const url = urlOf(0);
   const sql = (text: string) => rowsOf(clientsOf({ ...moves, url }).query, text);
   await sql('CREATE SCHEMA plant');
-  await sql(`CREATE TABLE plant.readings AS SELECT ago(4h) + r * 1s AS time, CAST(h AS varchar) AS host, r * h % 9973 AS v
-    FROM UNNEST(sequence(1, 10000)) AS a(r) CROSS JOIN UNNEST(sequence(1, ${HOSTS})) AS b(h)`);
+  const load = `CREATE TABLE IF NOT EXISTS plant.readings AS
+    SELECT ago(4h) + r * 1s AS time, CAST(h AS varchar) AS host, r * h % 9973 AS v
+    FROM UNNEST(sequence(1, 10000)) AS a(r) CROSS JOIN UNNEST(sequence(1, ${HOSTS})) AS b(h)`;
+  // Members that have just started on a busy machine may take each other for lost.
+  await sql(load).catch((error: Error) =>
+    error.name === 'ServiceUnavailableException' ? sql(load) : Promise.reject(error),
+  );
   const totals = () => sql('SELECT count(*), sum(v) FROM plant.readings');
   const before = await totals();
   const { endpoint, credentials } = parts.s3;
