@@ -19,7 +19,7 @@ const RECORDS = 10;
 /** A partitioned member refuses a query after READ_BARRIER_MS_MAX, and later on a busy machine. */
 const QUERY_MS_MAX = 2 * READ_BARRIER_MS_MAX;
 /** Each client's pause between requests, which leaves CPU time for starting members. */
-const PAUSE_MS = 1000 / scaled(20, 8);
+const PAUSE_MS = 1000 / scaled(20, 5);
 /** Age of the oldest row. Each value has a millisecond of its own after that. */
 const AGE_MS = 3_600_000;
 

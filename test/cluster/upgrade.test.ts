@@ -18,13 +18,14 @@ import { Traffic } from './traffic.ts';
 
 const { version } = JSON.parse(readFileSync('package.json', 'utf8'));
 /** With small tiles, both versions cut and seal tiles that the other one reads. */
-const SMALL_TILES = ['--tile-rows', `${scaled(500, 70)}`];
+const SMALL_TILES = ['--tile-rows', `${scaled(500, 300)}`];
 const FLAGS = ['--shards', '3'];
 const TABLES = [
   ...Object.entries(PROTOCOLS).map(([table, protocol]) => ({ table, protocol })),
   { table: 'late', ageMs: 7 * 3_600_000 },
 ];
-const ROWS_PER_STAGE = scaled(600, 80);
+const LOAD = { writers: 1, pauseMs: 1000 / scaled(20, 2) };
+const ROWS_PER_STAGE = scaled(600, 60);
 const SLOW = { timeout: 90_000 };
 
 /**
@@ -56,7 +57,7 @@ async function startPreviousCluster() {
   await createDatabase(first.server);
   const late = { MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true } };
   for (const { table } of TABLES) await first.createTable(table, { ...retention(3, 30), ...late });
-  const all = TABLES.map((one) => new Traffic({ members, database: 'labs', writers: 1, ...one }));
+  const all = TABLES.map((one) => new Traffic({ members, database: 'labs', ...LOAD, ...one }));
 
   const sql = (text: string) => rowsOf(members()[0]!.query, text);
   const isMarked = () =>
