@@ -62,6 +62,10 @@ export const INJECTED_BUGS = {
     wrapLogs: patchingOwnedLogs((log) => {
       log.confirm = async () => {};
     }),
+    // A member that others do not hear would learn of its successor from the metadata log.
+    afterStart({ member }) {
+      member.stores.rows.catalogBarrier!.untilCurrent = () => undefined;
+    },
   },
   'wal-overtrimmed': {
     description: 'a WAL is truncated a few entries too far',

@@ -236,6 +236,9 @@ export class SimNetwork {
         ({ path }) => path === pathname || path === pathname.replace(/\w+$/, '{step}'),
       );
       if (route === undefined) throw new Error(`ECONNREFUSED ${to}: it is starting`);
+      // A sender that has given up while it waited for a connection has sent nothing. Other senders
+      // stand for those that reuse one, whose requests may arrive at any later time.
+      if (onConnected) signal.throwIfAborted();
       onConnected?.();
       const { broken, forget } = this.#broken(to, from, place.process);
       const answer = this.#inside(to, async () => {
