@@ -21,6 +21,12 @@ beforeAll(async () => {
 afterAll(() => engine.close());
 
 describe('Engine.run()', () => {
+  test('uses both ends of a range to join two equal sub-queries', async () => {
+    const side = '(SELECT sum(i)::BIGINT AS n FROM range(100000) AS t (i) GROUP BY i // 2)';
+    const join = `FROM ${side} l JOIN ${side} r ON r.n BETWEEN l.n AND l.n + 1`;
+    expect(`${await readRows(engine, `EXPLAIN ${join}`)}`).toContain('IE Join');
+  });
+
   test('gives columns with names and types', async () => {
     const stream = await engine.run(
       `SELECT 1 AS i, 2::BIGINT AS b, 0.5::DOUBLE AS d, 'x' AS v, true AS t, NULL AS n,

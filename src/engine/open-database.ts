@@ -12,6 +12,8 @@
  *   validate_external_file_cache  Files are never changed, so cached ones need not be checked.
  *   common_subexpressions         This optimizer computes what TRY, COALESCE or CASE contain twice
  *                                 for all rows, and so fails in rows that do not need it.
+ *   common_subplan                This optimizer materializes equal parts of a plan. A join above
+ *                                 them then uses only one of two inequalities, in quadratic time.
  *   grouping_sets                 This optimizer takes cubic time in the number of sets, and cannot
  *                                 be interrupted.
  *   join_elimination              This optimizer drops an outer join below DISTINCT if its columns
@@ -56,6 +58,7 @@ export interface EngineOptions {
 
 const DISABLED_OPTIMIZERS = [
   'common_subexpressions',
+  'common_subplan',
   'grouping_sets',
   'join_elimination',
   'outer_join_simplification',
