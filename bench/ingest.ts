@@ -15,6 +15,7 @@
  *   --hot                keeps the rows in the memory store, and reports their size instead
  *   --keep DIRECTORY     keeps the peer and the bodies for later runs
  */
+import { mkdirSync } from 'node:fs';
 import { preparedBodies } from './ingest/bodies.ts';
 import { type Cost, type Load, loadTessera, loadVictoriaMetrics } from './ingest/systems.ts';
 import { WORKLOADS } from './ingest/workloads.ts';
@@ -48,6 +49,7 @@ async function measureSizes(name: string): Promise<void> {
 async function compare(harness: Harness, name: string, series: number): Promise<Cost> {
   const rows = numberFlag('rows', WORKLOADS[name]!.rows);
   const root = textFlag('keep') ?? harness.directory;
+  mkdirSync(root, { recursive: true });
   const loadOf = (each: string): Load => ({
     workload: WORKLOADS[each]!,
     bodies: preparedBodies(root, each, { series, rows }),
