@@ -84,8 +84,8 @@ export class Transaction {
   }
 
   /**
-   * Whether recovery or another attempt has rolled back the creation of its table. Its writes then
-   * fail as if a user had dropped the table, although a retry would succeed.
+   * Whether this transaction creates a table, and recovery or another attempt has rolled that back.
+   * Writes then fail as if a user had dropped the table, although a retry would succeed.
    */
   get hasLostItsTable(): boolean {
     if (!this.#insert?.createsTable || !this.#hasOpened) return false;

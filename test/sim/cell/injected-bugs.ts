@@ -62,7 +62,7 @@ export const INJECTED_BUGS = {
     wrapLogs: patchingOwnedLogs((log) => {
       log.confirm = async () => {};
     }),
-    // A member that others do not hear would learn of its successor from the metadata log.
+    // This safeguard would hide the bug, because it tells a deposed owner of its successor.
     afterStart({ member }) {
       member.stores.rows.catalogBarrier!.untilCurrent = () => undefined;
     },

@@ -80,7 +80,7 @@ export class RestoredTable {
     const { table, state } = this.#source!;
     const { backup, directory: stagingDir } = this.#ground;
     this.#sdk.trace(`client: restores ${table.name} as ${name}`);
-    // With the retention of their source, both copies would be empty at the end of a long run.
+    // The copy gets a long retention, so that it still has rows to compare after a long run.
     const lasting = { ...table, retention: { ...table.retention, magneticDays: 365 } };
     const uploaded = await uploadTable({
       table,

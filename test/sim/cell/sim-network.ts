@@ -236,8 +236,8 @@ export class SimNetwork {
         ({ path }) => path === pathname || path === pathname.replace(/\w+$/, '{step}'),
       );
       if (route === undefined) throw new Error(`ECONNREFUSED ${to}: it is starting`);
-      // A sender that has given up while it waited for a connection has sent nothing. Other senders
-      // stand for those that reuse one, whose requests may arrive at any later time.
+      // A sender with `onConnected` opens a connection, and sends nothing if it gives up before
+      // that. A sender without it reuses one, so its request may arrive although it has given up.
       if (onConnected) signal.throwIfAborted();
       onConnected?.();
       const { broken, forget } = this.#broken(to, from, place.process);

@@ -159,10 +159,11 @@ export async function startTessera(options: StartOptions = {}): Promise<Tessera>
       return isLost && hasStopped.test(output.stderr) ? 0 : code;
     },
     dispose: async () => {
-      // An orderly stop is wasted on data that is removed next, unless the process also has child
-      // processes to end or a temporary directory to remove.
-      const mayCleanUp = options.launcher || options.command || args.includes('--in-memory');
-      await end(mayCleanUp ? 'SIGTERM' : 'SIGKILL');
+      // Killing saves the time of an orderly stop. That is needed only if the process may leave
+      // something outside its data directory: what a launcher or a command other than `serve` has
+      // started, or the temporary directory of --in-memory.
+      const needsStop = options.launcher || options.command || args.includes('--in-memory');
+      await end(needsStop ? 'SIGTERM' : 'SIGKILL');
       await rm(dataDir, { recursive: true, force: true });
     },
   };
