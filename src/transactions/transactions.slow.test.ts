@@ -169,6 +169,43 @@ test.each(['before', 'after'])(
   },
 );
 
+test.each([
+  { outcome: 'commits', rest: 'AS SELECT now() AS time, 2 AS v', sum: '1' },
+  { outcome: 'commits', rest: '(time timestamp, v bigint)', sum: '1' },
+  { outcome: 'fails', rest: 'AS SELECT now() AS time, 2 AS v', sum: '2' },
+  { outcome: 'fails', rest: '(time timestamp, v bigint)', sum: null },
+])(
+  'IF NOT EXISTS $rest waits for a CREATE TABLE AS that $outcome',
+  async ({ outcome, rest, sum }) => {
+    const { catalog } = database.world;
+    const name = `iot.t${++tables}`;
+    const conditional = () => database.execute(`CREATE TABLE IF NOT EXISTS ${name} ${rest}`);
+    let [isPaused, resume] = [false, () => {}];
+    watchCommits(async () => {
+      const table = catalog.own.findTable({ database: 'iot', table: `t${tables}` });
+      if (isPaused || table === undefined) return;
+      isPaused = true;
+      await new Promise<void>((resolve) => (resume = resolve));
+    });
+    const time = outcome === 'commits' ? 'now()' : 'now() + 1d';
+    const first = database.execute(`CREATE TABLE ${name} AS SELECT ${time} AS time, 1 AS v`).then(
+      () => 'commits',
+      () => 'fails',
+    );
+    await vi.waitUntil(() => isPaused, 20_000);
+    await expect(conditional()).rejects.toThrow(
+      'ThrottlingException: Another statement is creating the table.',
+    );
+    const waits = vi.spyOn(catalog, 'onChange');
+    const second = conditional();
+    await vi.waitUntil(() => waits.mock.calls.length > 0, 20_000);
+    resume();
+    await second;
+    expect(await database.query(`SELECT sum(v) FROM ${name}`)).toMatchObject({ rows: [[sum]] });
+    expect(await first).toBe(outcome);
+  },
+);
+
 test('a statement that takes hours notices that another attempt has committed meanwhile', async () => {
   const { catalog, clock } = database.world;
   const { transactions, engine } = database.changes;

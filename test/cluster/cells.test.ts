@@ -85,11 +85,12 @@ test('an account moves under writes, and its cell starts while the cells file is
     SELECT ago(4h) + r * 1s AS time, CAST(h AS varchar) AS host, r * h % 9973 AS v
     FROM UNNEST(sequence(1, 10000)) AS a(r) CROSS JOIN UNNEST(sequence(1, ${HOSTS})) AS b(h)`;
   // Members that have just started on a busy machine may take each other for lost.
-  await sql(load).catch((error: Error) =>
-    error.name === 'ServiceUnavailableException' ? sql(load) : Promise.reject(error),
-  );
+  const unlessTransient = (error: Error) =>
+    /^(ServiceUnavailable|Throttling)Exception$/.test(error.name) ? false : Promise.reject(error);
+  await vi.waitUntil(() => sql(load).catch(unlessTransient), { timeout: 600_000, interval: 500 });
   const totals = () => sql('SELECT count(*), sum(v) FROM plant.readings');
   const before = await totals();
+  expect(before[0]![0]).toBe(`${HOSTS * 10_000}`);
   const { endpoint, credentials } = parts.s3;
   const move = async () => {
     const environment = {

@@ -10,15 +10,18 @@
 import { assertNever } from '../../base/assert.ts';
 import type { Caller } from '../../base/caller.ts';
 import { databaseResource, tableResource } from '../../base/caller.ts';
-import { ServiceError, validation } from '../../base/errors.ts';
+import { RowsLocked, ServiceError, validation } from '../../base/errors.ts';
 import {
   type AccountCatalog,
   dimensionNameError,
+  insertsInto,
   missingTable,
   type PartitionKeyRequest,
   shownColumns,
   type TableEntry,
   TableKind,
+  type TableName,
+  untilInsertsEnd,
 } from '../../catalog/api.ts';
 import { type Definition, type NewTable, retentionOf } from '../../query/analyse/api.ts';
 import type { ChangeDeps, StatementRun } from '../sent-statement.ts';
@@ -46,19 +49,8 @@ export async function runDefinition(
     'table' in definition ? tableResource(definition.table) : databaseResource(definition.database);
   const definitions = new Definitions(deps, run.request.caller);
   await inTransaction(deps, run, { operations: [OPERATIONS[definition.kind]], resource }, (own) =>
-    own.alter(() => unlessIgnored(definition, definitions.change(definition))),
+    own.alter(() => definitions.conditionally(definition)),
   );
-}
-
-/**
- * Resolves with 'unchanged' after the error that IF EXISTS or IF NOT EXISTS turns into a success.
- */
-export function unlessIgnored<T>(definition: Definition, change: Promise<T>) {
-  return change.catch((error: unknown) => {
-    if (error instanceof ServiceError && error.name === ignoredError(definition))
-      return 'unchanged' as const;
-    throw error;
-  });
 }
 
 /** Makes the changes of one account. */
@@ -71,7 +63,43 @@ export class Definitions {
     this.#account = deps.catalog.forAccount(accountId);
   }
 
-  async change(definition: Definition): Promise<unknown> {
+  /**
+   * Makes the change, or resolves with 'unchanged' if IF EXISTS or IF NOT EXISTS makes it needless.
+   *
+   * The table of an unfinished CREATE TABLE … AS does not satisfy IF NOT EXISTS, because its rows
+   * are still hidden and a rollback would remove it. The statement waits for the outcome, as a write
+   * to that table does.
+   */
+  async conditionally(
+    definition: Definition,
+    change = (): Promise<unknown> => this.#change(definition),
+  ): Promise<unknown> {
+    const name = definition.kind === 'create-table' && definition.isConditional && definition.table;
+    if (name) await untilInsertsEnd(this.#deps, this.#creatorsOf(name));
+    try {
+      return await change();
+    } catch (error) {
+      if (!(error instanceof ServiceError) || error.name !== ignoredError(definition)) throw error;
+      if (name) this.#requireFinished(name);
+      return 'unchanged';
+    }
+  }
+
+  /** Throws a retryable error if the table is still being created, or has just been rolled back. */
+  #requireFinished(name: TableName): void {
+    const creators = this.#creatorsOf(name);
+    if (creators.length > 0 || this.#account.findTable(name) === undefined)
+      throw new RowsLocked(creators, 'Another statement is creating the table.');
+  }
+
+  /** Returns the ids of the unfinished statements that are creating this table. */
+  #creatorsOf(name: TableName): readonly string[] {
+    const table = this.#account.findTable(name);
+    const inserts = table ? insertsInto(this.#deps.catalog.state.inserts, table.id) : [];
+    return inserts.filter(({ createsTable }) => createsTable).map(({ id }) => id);
+  }
+
+  async #change(definition: Definition): Promise<unknown> {
     const account = this.#account;
     switch (definition.kind) {
       case 'create-database':

@@ -19,7 +19,7 @@ import { parseStatement } from '../../query/parse/api.ts';
 import { analysed, ruleResource } from '../../query/resolve/api.ts';
 import { ALTER_COLUMNS } from '../result-columns.ts';
 import { type ChangeDeps, inTransaction, type StatementRun } from '../sent-statement.ts';
-import { Definitions, unlessIgnored } from './definitions.ts';
+import { Definitions } from './definitions.ts';
 
 const OPERATIONS: Readonly<Record<RuleChange['kind'], string>> = {
   'create-rule': 'CreateScheduledQuery',
@@ -98,7 +98,7 @@ async function provideHistory(database: string, { request }: StatementRun, deps:
     const { statement } = analysed(tree, { state: account.state, caller });
     if (statement.kind !== 'definition') throw new Error('the history is not a definition');
     const { definition } = statement;
-    await unlessIgnored(definition, new Definitions(deps, caller).change(definition));
+    await new Definitions(deps, caller).conditionally(definition);
   }
   if (isHistory(account.table(name))) return;
   throw validation(

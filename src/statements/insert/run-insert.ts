@@ -12,7 +12,7 @@ import type { CatalogLookup } from '../../query/resolve/api.ts';
 import type { Committed } from '../../transactions/api.ts';
 import { type AppendedRows, type Transaction, tableGone } from '../../transactions/api.ts';
 import type { QueryPages } from '../change-pages.ts';
-import { Definitions, unlessIgnored } from '../ddl/definitions.ts';
+import { Definitions } from '../ddl/definitions.ts';
 import type { ChangeDeps, StatementRun } from '../sent-statement.ts';
 import { inTransaction } from '../sent-statement.ts';
 import { copyRows } from './row-copy.ts';
@@ -90,7 +90,7 @@ async function appendToNewTable(
     const table = await definitions.stageTable(definition);
     rows = await transaction.append(table, { publish: () => definitions.publishTable(table) });
   };
-  await transaction.alter(() => unlessIgnored(definition, create()));
+  await transaction.alter(() => definitions.conditionally(definition, create));
   // Another statement may have taken the name after the table was staged.
   if (rows === undefined) await transaction.abort();
   return rows;
