@@ -8,6 +8,7 @@ import { canPostSockets } from '../../src/host/threads/thread-messages.ts';
 import { newMemoryGroup } from '../support/servers/memory-group.ts';
 import { hasNewNats } from '../support/servers/new-nats.ts';
 import { hasReleasedCommit } from '../support/servers/previous-release.ts';
+import { testSetting } from './environment.ts';
 
 const runs = (program: string, ...args: readonly string[]) => spawnSync(program, args).status === 0;
 
@@ -21,7 +22,7 @@ const REQUIREMENTS = {
     'prlimit and script of util-linux',
     () => runs('prlimit', '--version') && runs('script', '--version'),
   ],
-  'request-threads': ['a Node.js that can move sockets between threads', canPostSockets],
+  'request-threads': ['a Node.js that can move sockets between threads', serversPostSockets],
   zstd: ['a Node.js with built-in Zstandard', () => zstdEncoder() !== undefined],
   python: [
     'Python 3.14 with pip',
@@ -67,6 +68,16 @@ export function needsDeployment(reason: string) {
 
 function skipped(requirement: string, reason: string) {
   return { skip: true, meta: { unmet: { requirement, reason } } };
+}
+
+/** A soak starts servers with other versions of Node.js than that of the tests. */
+function serversPostSockets(): boolean {
+  const node = testSetting('TESSERA_TEST_NODE');
+  if (node === undefined) return canPostSockets();
+  // A version that cannot load TypeScript is too old as well.
+  const probe = `import { canPostSockets } from './src/host/threads/thread-messages.ts';
+    process.exit(canPostSockets() ? 0 : 1);`;
+  return runs(node, '--input-type=module', '--eval', probe);
 }
 
 function canLimitMemory(): boolean {
