@@ -7,6 +7,7 @@ import {
 } from '@aws-sdk/client-iam';
 import type { Browser } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
+import { scaled } from '../harness/scale.ts';
 import {
   type ConsolePage,
   openConsole,
@@ -213,6 +214,8 @@ test('three sensor alerts are previewed, created, delivered and resolved', async
   receiver.webhook = 503;
   await minutes(1, normal);
   expect(await resolutions()).toEqual(Array(3).fill('not delivered to ops'));
+  // The receiver has also recorded the attempts that it has refused meanwhile.
+  receiver.received.length = 0;
   receiver.webhook = 204;
   // The pause before the server tries again is measured in real time.
   await expect.poll(() => receiver.received.length, { timeout: 30_000 }).toBe(3);
@@ -351,19 +354,25 @@ test('a user sees only the alerts that they may read, and is told what they may 
   await page.getByRole('dialog').getByText('not authorized').waitFor();
 }, 60_000);
 
-test('of 1,000 rules, the page lists some and finds the others', async () => {
+const RULES = 20 * scaled(50, 7);
+
+test(`of ${RULES} rules, the page lists some and finds the others`, async () => {
   await sql('CREATE DATABASE many');
   const rule = (at: number) => sql(`CREATE ALERT many.rule_${at} EVERY 1d AS SELECT 1 AS one`);
-  for (let at = 0; at < 1000; at += 20)
+  for (let at = 0; at < RULES; at += 20)
     await Promise.all(Array.from({ length: 20 }, (_, offset) => rule(at + offset)));
   await clocked.advance('0s');
   await openAlerts();
   await page.getByLabel('Find a rule or label').fill('many.');
-  await region('Active').getByText('1,000 firing').waitFor();
-  await region('Rules').getByText('and 900 more').waitFor();
-  await page.getByLabel('Find a rule or label').fill('rule_999');
+  await region('Active')
+    .getByText(`${RULES.toLocaleString('en')} firing`)
+    .waitFor();
+  await region('Rules')
+    .getByText(`and ${RULES - 100} more`)
+    .waitFor();
+  await page.getByLabel('Find a rule or label').fill(`rule_${RULES - 1}`);
   for (const list of ['Active', 'Rules', 'History'])
     await expect
       .poll(() => region(list).locator('tbody th').allTextContents())
-      .toEqual(['many.rule_999']);
+      .toEqual([`many.rule_${RULES - 1}`]);
 }, 120_000);
