@@ -5,7 +5,7 @@
  *
  *   FILTER…           only the test files whose paths contain one of these
  *   --tiers 1,2       the tiers to run
- *   --scale 0.25      the share of their iterations that randomized tests run (test/harness/scale.ts)
+ *   --scale 0.25      the share of their iterations that long tests run (test/harness/scale.ts)
  *   --may-lack A,B    the requirements (test/harness/needs.ts) for which tests may be skipped: by
  *                     default any, and none if CI is set
  */

@@ -11,6 +11,7 @@ import {
 import { beforeAll, describe, expect, it } from 'vitest';
 import { METADATA_LOG } from '../../src/server/storage/data-directory.ts';
 import { guardedStreamServers } from '../../src/substrate/metadata/api.ts';
+import { someOf } from '../harness/scale.ts';
 import { CLUSTER_ZONES } from '../support/servers/cluster.ts';
 import type { Zone } from '../support/servers/nats-servers.ts';
 import type { Tessera } from '../support/servers/tessera.ts';
@@ -54,10 +55,15 @@ describe('acknowledged rows are stored exactly once when', () => {
     await cluster.member('a').write.send(new CreateDatabaseCommand({ DatabaseName }));
   });
 
-  it.each([
-    ['a NATS server dies and comes back', false],
-    ['a whole zone dies and comes back', true],
-  ])('%s', async (name, withMember) => {
+  it.each(
+    someOf(
+      [
+        ['a whole zone dies and comes back', true],
+        ['a NATS server dies and comes back', false],
+      ],
+      1,
+    ),
+  )('%s', async (name, withMember) => {
     const down = new Set<Zone>();
     const there = () => CLUSTER_ZONES.filter((zone) => !down.has(zone));
     const members = () => there().map((zone) => cluster.member(zone));

@@ -5,6 +5,7 @@
 import { rm } from 'node:fs/promises';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { needs } from '../harness/needs.ts';
+import { someOf } from '../harness/scale.ts';
 import { PREVIOUS_RELEASE, previousProgram } from '../support/servers/previous-release.ts';
 import { rowsOf } from '../support/sql/rows.ts';
 import {
@@ -48,11 +49,16 @@ test('SQL gets objects one by one if it has too little memory for all their file
   expect(await rowsOf(server.query, sql)).toEqual([['30', `${many.rows}`]]);
 });
 
-test.each([
-  ['DELETE', 'change: staged', 'not applied'],
-  ['UPDATE', 'change: put', 'not applied'],
-  ['UPDATE', 'change: recorded', 'applied'],
-] as const)('%s, killed at "%s", is %s', async (name, point, outcome) => {
+test.each(
+  someOf(
+    [
+      ['DELETE', 'change: staged', 'not applied'],
+      ['UPDATE', 'change: put', 'not applied'],
+      ['UPDATE', 'change: recorded', 'applied'],
+    ] as const,
+    1,
+  ),
+)('%s, killed at "%s", is %s', async (name, point, outcome) => {
   expect(await runUntilKilled(table, statement(name), point)).toBe(outcome);
 });
 

@@ -3,7 +3,7 @@
  * campaigns have too few rows to be sampled, and too few strings to fill a block of groups.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { inTurns } from '../harness/scale.ts';
+import { inTurns, someOf } from '../harness/scale.ts';
 import { seededRandom } from '../support/seeded-random.ts';
 import { testSeed } from '../support/test-seed.ts';
 import { Database, type Executor } from './database.ts';
@@ -94,7 +94,7 @@ const QUERIES = [
   "SELECT count(*) FROM $ WHERE service IN (SELECT service FROM $ WHERE trace = 'trace 4')",
 ];
 
-const nextQueries = inTurns(QUERIES, 2);
+const nextQueries = inTurns(QUERIES, 4);
 
 /** Each state finds the ordinals that the earlier ones have cached. */
 describe.each([
@@ -118,36 +118,47 @@ describe.each([
   });
 
   const [FINISHED, MERGED] = ['aggregate of some groups', 'partial aggregate on ordinals'];
-  test.each([
-    [
-      'SELECT visitor, count(*), sum(size), max(latency) FROM $ GROUP BY 1 ORDER BY 2 DESC, 1 OFFSET 2 LIMIT 150',
-      FINISHED,
-    ],
-    [
-      'SELECT service, url, min(size) FROM $ GROUP BY 1, 2 ORDER BY 3 NULLS FIRST, 2, 1 LIMIT 20',
-      FINISHED,
-    ],
-    [
-      'SELECT visitor, min(time), sum(size) FROM $ GROUP BY 1 HAVING count(*) > 1 AND sum(size) < 0',
-      FINISHED,
-    ],
-    ['SELECT visitor, count(*) FROM $ GROUP BY 1', FINISHED],
-    [
-      'SELECT bin(time, 1s), count(DISTINCT visitor), count(DISTINCT url) FROM $ GROUP BY 1',
-      FINISHED,
-    ],
-    ['SELECT service, count(DISTINCT visitor), count(DISTINCT url) FROM $ GROUP BY 1', FINISHED],
-    ['SELECT size % 3, count(DISTINCT visitor), count(DISTINCT url) FROM $ GROUP BY 1', FINISHED],
-    [
-      'SELECT service, count(DISTINCT visitor), count(visitor), max(size) FROM $ GROUP BY 1',
-      MERGED,
-    ],
-    ['SELECT count(DISTINCT visitor), count(*) FROM $', MERGED],
-    [
-      'SELECT count(DISTINCT url) FROM $ WHERE visitor IN (SELECT visitor FROM $ WHERE size > 0)',
-      MERGED,
-    ],
-  ])('threads share %s', async (sql, operator) => {
+  test.each(
+    someOf(
+      [
+        [
+          'SELECT visitor, count(*), sum(size), max(latency) FROM $ GROUP BY 1 ORDER BY 2 DESC, 1 OFFSET 2 LIMIT 150',
+          FINISHED,
+        ],
+        [
+          'SELECT service, url, min(size) FROM $ GROUP BY 1, 2 ORDER BY 3 NULLS FIRST, 2, 1 LIMIT 20',
+          FINISHED,
+        ],
+        [
+          'SELECT visitor, min(time), sum(size) FROM $ GROUP BY 1 HAVING count(*) > 1 AND sum(size) < 0',
+          FINISHED,
+        ],
+        ['SELECT visitor, count(*) FROM $ GROUP BY 1', FINISHED],
+        [
+          'SELECT bin(time, 1s), count(DISTINCT visitor), count(DISTINCT url) FROM $ GROUP BY 1',
+          FINISHED,
+        ],
+        [
+          'SELECT service, count(DISTINCT visitor), count(DISTINCT url) FROM $ GROUP BY 1',
+          FINISHED,
+        ],
+        [
+          'SELECT size % 3, count(DISTINCT visitor), count(DISTINCT url) FROM $ GROUP BY 1',
+          FINISHED,
+        ],
+        [
+          'SELECT service, count(DISTINCT visitor), count(visitor), max(size) FROM $ GROUP BY 1',
+          MERGED,
+        ],
+        ['SELECT count(DISTINCT visitor), count(*) FROM $', MERGED],
+        [
+          'SELECT count(DISTINCT url) FROM $ WHERE visitor IN (SELECT visitor FROM $ WHERE size > 0)',
+          MERGED,
+        ],
+      ],
+      4,
+    ),
+  )('threads share %s', async (sql, operator) => {
     expect(await compare(sql)).toBe(true);
     const plan = await database.query(`EXPLAIN ${sql.replaceAll('$', 'iot.web')}`, 'columns');
     expect(JSON.stringify(plan)).toContain(operator);

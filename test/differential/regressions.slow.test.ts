@@ -2,7 +2,7 @@
 
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { FAST_PATHS } from '../../src/base/fast-paths.ts';
-import { scaled } from '../harness/scale.ts';
+import { inTurns, scaled } from '../harness/scale.ts';
 import { expectReferenceResult } from './compare.ts';
 import { Database, EXECUTORS } from './database.ts';
 import { datasetOf, HOUR_MS } from './dataset.ts';
@@ -13,6 +13,7 @@ import { difference, type Result } from './results.ts';
 const dataset = datasetOf(0);
 const LAG = 'lag(counter) OVER (PARTITION BY host, region, measure_name ORDER BY time)';
 const layouts = LAYOUTS.slice(0, scaled(LAYOUTS.length, 4));
+const nextExecutors = inTurns(EXECUTORS, layouts.length);
 let database: Database;
 
 beforeAll(async () => {
@@ -23,9 +24,10 @@ afterAll(() => database.close());
 
 async function expectSameEverywhere(sql: string): Promise<void> {
   const reference = sql.replaceAll('$table', 'iot.hot');
-  const how = { reference, executors: EXECUTORS, approximate: [true, true] };
-  for (const layout of layouts)
+  for (const layout of layouts) {
+    const how = { reference, executors: nextExecutors(), approximate: [true, true] };
     await expectReferenceResult(database, sql.replaceAll('$table', `iot.${layout}`), how);
+  }
 }
 
 test.each([

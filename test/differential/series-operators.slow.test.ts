@@ -5,7 +5,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { FastPath } from '../../src/base/fast-paths.ts';
 import { Random } from '../fuzz/random.ts';
-import { scaled } from '../harness/scale.ts';
+import { scaled, someOf } from '../harness/scale.ts';
 import { testSeed } from '../support/test-seed.ts';
 import { expectReferenceResult } from './compare.ts';
 import { Database, EXECUTORS } from './database.ts';
@@ -98,35 +98,45 @@ describe('windows', () => {
     }
   });
 
-  test.each([
-    'SELECT host, max(p - d), max_by(s, time), count(DISTINCT s) FROM w GROUP BY host',
-    `SELECT bin(time, ${span(0.5)}), s, b, sum(p) FROM w WHERE time > ${at(1)} GROUP BY 1, 2, 3`,
-    'SELECT upper(host), hour(time), avg(p) FROM w WHERE length(s) > 2 AND p > 0 GROUP BY 1, 2',
-    'SELECT count(*), min(time) FROM w WHERE p > 1e9',
-    'SELECT DISTINCT p FROM w ORDER BY 1 LIMIT 5',
-    'SELECT host, create_time_series(time, p) FROM w GROUP BY 1',
-    'SELECT time, sum(if(p > d, 1, 0)) OVER (PARTITION BY host ORDER BY time) FROM w WHERE b',
-    'SELECT time, max(p) OVER (PARTITION BY region ORDER BY time) FROM w',
-    'SELECT time, p - avg(p) OVER (PARTITION BY host) FROM w',
-    'SELECT a.time, b.p FROM w a JOIN w b ON a.time = b.time',
-    'SELECT l.time, w.p FROM $ l ASOF JOIN w ON l.host = w.host AND l.time > w.time',
-  ])('feed %s', async (query) => {
+  test.each(
+    someOf(
+      [
+        'SELECT host, max(p - d), max_by(s, time), count(DISTINCT s) FROM w GROUP BY host',
+        `SELECT bin(time, ${span(0.5)}), s, b, sum(p) FROM w WHERE time > ${at(1)} GROUP BY 1, 2, 3`,
+        'SELECT upper(host), hour(time), avg(p) FROM w WHERE length(s) > 2 AND p > 0 GROUP BY 1, 2',
+        'SELECT count(*), min(time) FROM w WHERE p > 1e9',
+        'SELECT DISTINCT p FROM w ORDER BY 1 LIMIT 5',
+        'SELECT host, create_time_series(time, p) FROM w GROUP BY 1',
+        'SELECT time, sum(if(p > d, 1, 0)) OVER (PARTITION BY host ORDER BY time) FROM w WHERE b',
+        'SELECT time, max(p) OVER (PARTITION BY region ORDER BY time) FROM w',
+        'SELECT time, p - avg(p) OVER (PARTITION BY host) FROM w',
+        'SELECT a.time, b.p FROM w a JOIN w b ON a.time = b.time',
+        'SELECT l.time, w.p FROM $ l ASOF JOIN w ON l.host = w.host AND l.time > w.time',
+      ],
+      5,
+    ),
+  )('feed %s', async (query) => {
     const lagged = 'SELECT *, lag(d) OVER (PARTITION BY host ORDER BY time) AS p FROM $';
     await expectSame(`WITH w AS (${lagged}) ${query}`, 'series_windows');
   });
 
-  test.each([
-    'sum(greatest(d - p, 0)), max(least(n, m)), min(greatest(ts, t))',
-    'sum(sqrt(power(d - p, 2) + pow(n - m, 2)))',
-    'sum(asin(sqrt(power(sin(radians(d - p) / 2), 2))) * cos(pi() * degrees(p))), avg(atan2(d, p))',
-    'avg(exp(d / 100) + ln(abs(p) + 1) + log2(abs(d) + 1) + log10(abs(d) + 1) + cbrt(p) + atan(p))',
-    "sum(time - t), max(time - t), sum(date_diff('millisecond', time, t)), min(ts + (time - t))",
-    'avg(to_unixtime(time) - to_unixtime(t)), sum(to_milliseconds(t - time) % 7), max(to_nanoseconds(t) / 3)',
-    `count_if(time - t > ${span(0.002)}), count_if(ts BETWEEN t AND time), count_if(t + 1s <> time)`,
-    'count_if(s <> z), count_if(NOT (s = z)), count_if(s IS DISTINCT FROM z), count_if(n IS NOT DISTINCT FROM m)',
-    'count_if(b <> f), count_if(coalesce(d > p, f, true)), sum(CAST(d > p AS bigint)), count_if((d > p) IS NULL)',
-    'skewness(d - p), kurtosis(n)',
-  ])('are aggregated without SQL: %s', async (aggregates) => {
+  test.each(
+    someOf(
+      [
+        'sum(greatest(d - p, 0)), max(least(n, m)), min(greatest(ts, t))',
+        'sum(sqrt(power(d - p, 2) + pow(n - m, 2)))',
+        'sum(asin(sqrt(power(sin(radians(d - p) / 2), 2))) * cos(pi() * degrees(p))), avg(atan2(d, p))',
+        'avg(exp(d / 100) + ln(abs(p) + 1) + log2(abs(d) + 1) + log10(abs(d) + 1) + cbrt(p) + atan(p))',
+        "sum(time - t), max(time - t), sum(date_diff('millisecond', time, t)), min(ts + (time - t))",
+        'avg(to_unixtime(time) - to_unixtime(t)), sum(to_milliseconds(t - time) % 7), max(to_nanoseconds(t) / 3)',
+        `count_if(time - t > ${span(0.002)}), count_if(ts BETWEEN t AND time), count_if(t + 1s <> time)`,
+        'count_if(s <> z), count_if(NOT (s = z)), count_if(s IS DISTINCT FROM z), count_if(n IS NOT DISTINCT FROM m)',
+        'count_if(b <> f), count_if(coalesce(d > p, f, true)), sum(CAST(d > p AS bigint)), count_if((d > p) IS NULL)',
+        'skewness(d - p), kurtosis(n)',
+      ],
+      4,
+    ),
+  )('are aggregated without SQL: %s', async (aggregates) => {
     const lags = Object.entries({ p: 'd', m: 'n', t: 'time', z: 's', f: 'b' }).map(
       ([name, column]) => `lag(${column}) OVER (PARTITION BY host ORDER BY time) AS ${name}`,
     );
@@ -235,13 +245,20 @@ describe('ASOF joins', () => {
   });
 });
 
-test.each([
-  ...['', 'LEFT', 'RIGHT'].map((type) => `SELECT l.time, r.time FROM $ l ${type} JOIN $ r ON #`),
-  'SELECT count(*), sum(r.d) FROM $ l, $ r WHERE # AND l.n > r.n',
-  `SELECT l.time, r.time FROM $ l LEFT JOIN $ r ON # WHERE l.time BETWEEN ${at(1)} AND ${at(1.2)}`,
-  'SELECT time FROM $ l WHERE NOT EXISTS (SELECT 1 FROM $ r WHERE # AND r.b)',
-  'SELECT time, (SELECT count(*) FROM $ r WHERE #) FROM $ l',
-])('a window of time joins the same rows: %s', async (query) => {
+test.each(
+  someOf(
+    [
+      ...['', 'LEFT', 'RIGHT'].map(
+        (type) => `SELECT l.time, r.time FROM $ l ${type} JOIN $ r ON #`,
+      ),
+      'SELECT count(*), sum(r.d) FROM $ l, $ r WHERE # AND l.n > r.n',
+      `SELECT l.time, r.time FROM $ l LEFT JOIN $ r ON # WHERE l.time BETWEEN ${at(1)} AND ${at(1.2)}`,
+      'SELECT time FROM $ l WHERE NOT EXISTS (SELECT 1 FROM $ r WHERE # AND r.b)',
+      'SELECT time, (SELECT count(*) FROM $ r WHERE #) FROM $ l',
+    ],
+    3,
+  ),
+)('a window of time joins the same rows: %s', async (query) => {
   for (const band of [
     `r.time BETWEEN l.time - ${span(0.02)} AND l.time`,
     `l.time < r.time AND r.time - l.time <= ${span(0.01)}`,

@@ -5,6 +5,7 @@ import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { needs } from '../harness/needs.ts';
+import { someOf } from '../harness/scale.ts';
 import {
   PREVIOUS_RELEASE,
   previousProgram,
@@ -40,7 +41,7 @@ async function upgradedFrom(release: { readonly commit: string }, lines: readonl
     run(PROGRAM, name, rows, flags);
 }
 
-test.for([30, 1500])('a file of %d rows from 0.6.0', needs('history'), async (count) => {
+test.for(someOf([1500, 30], 1))('a file of %d rows from 0.6.0', needs('history'), async (count) => {
   const again = await upgradedFrom(PREVIOUS_RELEASE, sales(count));
   expect(await again('a.csv', sales(count))).toMatchObject({ status: 0, totals: `${count},0` });
   const grown = sales(count + 5);

@@ -7,6 +7,7 @@ import { cp, mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { someOf } from '../harness/scale.ts';
 import {
   createDatabase,
   point,
@@ -63,15 +64,26 @@ async function logFiles(): Promise<readonly string[]> {
 }
 
 describe('startup fails with a one-sentence reason', () => {
-  test.each([
-    ['without the metadata log', ['log/metadata']],
-    ['without the folder of all logs', ['log']],
-    ['without the log of rows', ['log/shard-0']],
-    ['without any log, in a folder of an earlier version', ['log', 'extents']],
-    ['without the metadata log, in a folder of an earlier version', ['log/metadata', 'extents']],
-    ['without the log of rows, in a folder of an earlier version', ['log/shard-0', 'extents']],
-    ['without any log or object, in a folder of an earlier version', ['log', 'extents', 'objects']],
-  ])('%s', async (_, paths) => {
+  test.each(
+    someOf(
+      [
+        ['without the metadata log', ['log/metadata']],
+        ['without the folder of all logs', ['log']],
+        ['without the log of rows', ['log/shard-0']],
+        ['without any log, in a folder of an earlier version', ['log', 'extents']],
+        [
+          'without the metadata log, in a folder of an earlier version',
+          ['log/metadata', 'extents'],
+        ],
+        ['without the log of rows, in a folder of an earlier version', ['log/shard-0', 'extents']],
+        [
+          'without any log or object, in a folder of an earlier version',
+          ['log', 'extents', 'objects'],
+        ],
+      ],
+      2,
+    ),
+  )('%s', async (_, paths) => {
     const directory = await without(...paths);
     await expectRefusal(directory);
   });
@@ -96,13 +108,18 @@ test('inspect log detects the files that are missing from a copied directory', a
 });
 
 describe('a server started with the loss accepted serves the remaining data', () => {
-  test.each([
-    ['sealed rows without the log of rows', ['log/shard-0'], '50'],
-    ['sealed rows without any log', ['log'], '50'],
-    ['all rows without the metadata log', ['log/metadata'], '100'],
-    ['all rows without the snapshot of the metadata', ['objects/metadata'], '100'],
-    ['nothing without metadata and snapshot', ['log/metadata', 'objects/metadata'], undefined],
-  ])('%s', async (_, paths, rows) => {
+  test.each(
+    someOf(
+      [
+        ['sealed rows without the log of rows', ['log/shard-0'], '50'],
+        ['sealed rows without any log', ['log'], '50'],
+        ['all rows without the metadata log', ['log/metadata'], '100'],
+        ['all rows without the snapshot of the metadata', ['objects/metadata'], '100'],
+        ['nothing without metadata and snapshot', ['log/metadata', 'objects/metadata'], undefined],
+      ],
+      2,
+    ),
+  )('%s', async (_, paths, rows) => {
     const dataDir = await without(...paths);
     const objects = (await filesOf(dataDir)).filter((name) => name.endsWith('.parquet'));
     const accepted = await startClockedServer({ dataDir, args: ['--accept-loss'] });

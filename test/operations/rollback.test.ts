@@ -2,6 +2,7 @@
 import { rm } from 'node:fs/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import { needs } from '../harness/needs.ts';
+import { someOf } from '../harness/scale.ts';
 import { Context } from '../statement-model/context.ts';
 import { continueOn, runSteps } from '../statement-model/generator.ts';
 import { Server } from '../statement-model/server.ts';
@@ -160,7 +161,7 @@ test(
   },
 );
 
-test.for([PREVIOUS_RELEASE, RELEASE_BEFORE_ARRIVAL])(
+test.for(someOf([PREVIOUS_RELEASE, RELEASE_BEFORE_ARRIVAL], 1))(
   'release $version undoes an upsert and changes appended rows after a rollback',
   needs('history'),
   async (release) => {

@@ -19,6 +19,7 @@ import {
   WriteRecordsCommand,
 } from '@aws-sdk/client-timestream-write';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { someOf } from '../harness/scale.ts';
 import { runCommand, startTessera, type Tessera } from '../support/servers/tessera.ts';
 import { rowsOf, type Value } from '../support/sql/rows.ts';
 
@@ -348,23 +349,25 @@ describe('tessera export followed by tessera import yields an identical table', 
     await server.write.send(new WriteRecordsCommand({ ...name, Records, CommonAttributes }));
   });
 
-  test.each([['csv'], ['json', '--gzip'], ['lines'], ['parquet']].map((form) => ({ form })))(
-    'as $form',
-    async ({ form }) => {
-      const to = join(directory, `odd-${form.join('')}`);
-      const args = ['--database', 'plant', '--table', 'odd', '--to', to, '--format', ...form];
-      expect(await run('export', ...args)).toMatchObject({ code: 0, stdout: '' });
-      const table = `odd_${form.join('').replaceAll('-', '')}`;
-      const result = await importInto(table, to);
-      expect(result.stderr).toMatch(/^25 rows in/m);
-      expect(result.code).toBe(0);
-      expect(await tableOf(table)).toEqual(await tableOf('odd'));
-      const [one, other] = await Promise.all(['odd', table].map(settingsOf));
-      expect(other).toEqual(one);
-    },
-  );
+  test.each(
+    someOf(
+      [['csv'], ['json', '--gzip'], ['lines'], ['parquet']].map((form) => ({ form })),
+      2,
+    ),
+  )('as $form', async ({ form }) => {
+    const to = join(directory, `odd-${form.join('')}`);
+    const args = ['--database', 'plant', '--table', 'odd', '--to', to, '--format', ...form];
+    expect(await run('export', ...args)).toMatchObject({ code: 0, stdout: '' });
+    const table = `odd_${form.join('').replaceAll('-', '')}`;
+    const result = await importInto(table, to);
+    expect(result.stderr).toMatch(/^25 rows in/m);
+    expect(result.code).toBe(0);
+    expect(await tableOf(table)).toEqual(await tableOf('odd'));
+    const [one, other] = await Promise.all(['odd', table].map(settingsOf));
+    expect(other).toEqual(one);
+  });
 
-  test.each(['csv', 'json', 'parquet'])(
+  test.each(someOf(['csv', 'json', 'parquet'], 1))(
     'query results also preserve their strings, as %s',
     async (format) => {
       const to = join(directory, `texts-${format}`);

@@ -9,7 +9,7 @@ import { cp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { inTurns } from '../harness/scale.ts';
+import { someOf } from '../harness/scale.ts';
 import { npmPackages } from '../support/clients/installed-tools.ts';
 import {
   expectAction,
@@ -69,11 +69,10 @@ describe('a clone that is linked or packed', () => {
     clone = newClone('clone');
   });
 
-  const nextOlder = inTurns(OLDER_NPMS, OLDER_NPMS.length);
-  const withNpms = (name: string, run: (npm: string) => Promise<void>) =>
-    test.each([NEWEST_NPM, ...nextOlder()])(`${name}, with npm %s`, run);
+  const withNpms = (name: string, least: number, run: (npm: string) => Promise<void>) =>
+    test.each(someOf([NEWEST_NPM, ...OLDER_NPMS], least))(`${name}, with npm %s`, run);
 
-  withNpms('is installed globally', async (npm) => {
+  withNpms('is installed globally', 2, async (npm) => {
     const { cwd, programs } = newProject(npm);
     const install = `npm_config_prefix=${cwd} ${documented('a clone, globally')}`;
     expect(await shell('npm --version', { cwd, programs })).toBe(`${npm}\n`);
@@ -81,14 +80,14 @@ describe('a clone that is linked or packed', () => {
     expect(await shell('bin/tessera --version', { cwd, programs })).toBe(`${VERSION}\n`);
   });
 
-  withNpms('is imported by a project', async (npm) => {
+  withNpms('is imported by a project', 1, async (npm) => {
     if (npm === NEWEST_NPM) rmSync(join(clone, 'dist'), { recursive: true, force: true });
     const project = newProject(npm);
     await shell(documented('a clone, in a project', clone), project);
     expect(await shell('node suite.mjs', project)).toBe('true\n');
   });
 
-  withNpms('is installed as a tarball, from a file and from a URL', async (npm) => {
+  withNpms('is installed as a tarball, from a file and from a URL', 1, async (npm) => {
     const [byFile, byUrl] = [newProject(npm), newProject(npm)];
     const name = await shell('npm pack --silent', { ...byFile, cwd: clone });
     const file = join(clone, name.trim());

@@ -8,11 +8,9 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { peakMemoryBytes } from '../../bench/lib/machine.ts';
 import type { FunctionOverload } from '../../src/query/analyse/functions/overload.ts';
 import { documentedFunctions } from '../../src/query/analyse/functions/registry.ts';
-import { Random } from '../fuzz/random.ts';
-import { scaled } from '../harness/scale.ts';
+import { someOf } from '../harness/scale.ts';
 import { startTessera, type Tessera } from '../support/servers/tessera.ts';
 import { rowsOf } from '../support/sql/rows.ts';
-import { testSeed } from '../support/test-seed.ts';
 
 const [HOSTS, POINTS] = [100, 40_000];
 const ROWS = HOSTS * POINTS;
@@ -110,11 +108,7 @@ const all = documentedFunctions()
   .flatMap(({ functions }) => functions)
   .filter(({ kind, id }) => (kind !== 'scalar' || /timeseries/.test(id)) && !/unknown$/.test(id))
   .flatMap(casesOf);
-const random = new Random(testSeed);
-const cases = all
-  .map((each) => ({ ...each, order: random.below(2 ** 30) }))
-  .sort((a, b) => a.order - b.order)
-  .slice(0, scaled(all.length));
+const cases = someOf(all, 8);
 
 let server: Tessera;
 beforeAll(async () => {

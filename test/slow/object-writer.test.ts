@@ -9,6 +9,7 @@ import { sumOf } from '../../src/base/numbers/arithmetic.ts';
 import { TableSchema } from '../../src/catalog/api.ts';
 import { type Engine, EngineError } from '../../src/engine/api.ts';
 import { ObjectReader } from '../../src/magnetic/api.ts';
+import { someOf } from '../harness/scale.ts';
 import { LAYOUT, type PlainRow, SCHEMA } from '../support/components/objects.ts';
 import { canonical, SealBench } from '../support/components/seal-bench.ts';
 
@@ -50,14 +51,19 @@ test('a table with the most labels and measures that are accepted', async () => 
   );
 });
 
-test.each([
-  ['unique measures', (at: number) => ({ d1: `h${at % 7}`, c6: `${at} `.padEnd(2000, 'x') })],
-  ['one repeated measure', (at: number) => ({ d1: `h${at % 7}`, c6: 'x'.repeat(2000) })],
-  [
-    'unique dimensions',
-    (at: number) => ({ d1: `${at}`.padStart(900, 'x').padEnd(2000, 'y'), c6: '' }),
-  ],
-])(
+test.each(
+  someOf(
+    [
+      ['unique measures', (at: number) => ({ d1: `h${at % 7}`, c6: `${at} `.padEnd(2000, 'x') })],
+      ['one repeated measure', (at: number) => ({ d1: `h${at % 7}`, c6: 'x'.repeat(2000) })],
+      [
+        'unique dimensions',
+        (at: number) => ({ d1: `${at}`.padStart(900, 'x').padEnd(2000, 'y'), c6: '' }),
+      ],
+    ],
+    1,
+  ),
+)(
   '80 MB of long strings: %s',
   async (_, rowOf) => {
     const rows = rowsBy(40_000, rowOf);
@@ -127,18 +133,23 @@ test('an abandoned job leaves no temporary file', async () => {
   expect(await bench.stagingFiles()).toEqual([]);
 });
 
-test.each<[string, (at: number) => PlainRow]>([
-  ['distinct', (at) => ({ [`c${4 + (at % 20)}`]: `${at}`.padEnd(2000) })],
-  [
-    'repeated too rarely for a dictionary',
-    (at) => {
-      const text = `${Math.floor(at / 4)}`.padEnd(100);
-      return Object.fromEntries(
-        Array.from({ length: 20 }, (_, column) => [`c${4 + column}`, text]),
-      );
-    },
-  ],
-])('a row group holds a bounded amount of strings in many columns: %s', async (_, textsOf) => {
+test.each(
+  someOf<[string, (at: number) => PlainRow]>(
+    [
+      ['distinct', (at) => ({ [`c${4 + (at % 20)}`]: `${at}`.padEnd(2000) })],
+      [
+        'repeated too rarely for a dictionary',
+        (at) => {
+          const text = `${Math.floor(at / 4)}`.padEnd(100);
+          return Object.fromEntries(
+            Array.from({ length: 20 }, (_, column) => [`c${4 + column}`, text]),
+          );
+        },
+      ],
+    ],
+    1,
+  ),
+)('a row group holds a bounded amount of strings in many columns: %s', async (_, textsOf) => {
   const schema = TableSchema.empty.extended({
     measures: [{ name: 'cpu', type: 'multi', dimensions: ['host'] }],
     attributes: Array.from({ length: 20 }, (_, at) => ({

@@ -10,6 +10,7 @@ import { CancelQueryCommand, QueryCommand } from '@aws-sdk/client-timestream-que
 import type { _Record as Record } from '@aws-sdk/client-timestream-write';
 import avro from 'avsc';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { someOf } from '../harness/scale.ts';
 import {
   filesClient,
   loadTable,
@@ -137,7 +138,7 @@ const JOIN =
   'SELECT count(*), sum(a.n - b.n) FROM $ a JOIN $ b ON a.host = b.host AND a.time = b.time + 1m';
 
 beforeAll(async () => {
-  servers = await Promise.all(LIMITS.map(start));
+  servers = await Promise.all([LIMITS[0]!, ...someOf(LIMITS.slice(1), 1)].map(start));
 });
 
 afterAll(async () => {

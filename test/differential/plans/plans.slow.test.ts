@@ -3,6 +3,7 @@
  * figures of EXPLAIN ANALYZE. `npx vitest run test/differential/plans -u` rewrites the files.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { someOf } from '../../harness/scale.ts';
 import { Database, EXECUTORS, type Executor } from '../database.ts';
 import { loadLayouts } from '../layouts.ts';
 import { DATASET, goldenEntry, goldenFile, operatorsOf } from './golden-plans.ts';
@@ -39,7 +40,7 @@ test('every operator reports its work, and the root that of the result', {
   timeout: 300_000,
 }, async () => {
   const queries = Object.values(PLANNED_QUERIES).flat();
-  for (const [at, query] of [...queries, ...queries].entries()) {
+  for (const [at, query] of someOf([...[...queries, ...queries].entries()], 60)) {
     const sql = query.replaceAll('$', `iot.${['tiered', 'late', 'indexed'][at % 3]}`);
     // Some executors have too little memory for PromQL.
     const executor = sql.includes('promql(') ? 'ranged' : EXECUTORS[at % EXECUTORS.length]!;

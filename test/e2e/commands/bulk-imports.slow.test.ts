@@ -18,6 +18,7 @@ import {
   DescribeBatchLoadTaskCommand,
 } from '@aws-sdk/client-timestream-write';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { someOf } from '../../harness/scale.ts';
 import { expectNoErrorsIn } from '../../support/servers/logged-errors.ts';
 import { metricOf } from '../../support/servers/metric-of.ts';
 import {
@@ -125,21 +126,24 @@ test('an import names its rejected lines, can be repeated, and can be undone', a
   expect(await sql('SELECT count(*) FROM old.rejected')).toEqual([['0']]);
 });
 
-test.each(['SIGINT', 'SIGKILL'] as const)('an import resumes after %s', async (signal) => {
-  const [rows, table] = [8 * ROWS, signal.toLowerCase()];
-  const file = fileWith(`${table}.csv`, csvOf(linesOf(0, rows)));
-  const before = await written();
-  const args = commandOf(table, [file, '--create', '--dimensions', 'device']);
-  const env = { ...process.env, ...environment() };
-  const child = spawn(process.execPath, [PROGRAM, ...args], { env, stdio: 'ignore' });
-  const ended = once(child, 'exit');
-  await expect.poll(written, { timeout: 120_000, interval: 10 }).toBeGreaterThan(before);
-  child.kill(signal);
-  await ended;
-  const resumed = await importInto(table, [file]);
-  expect(resumed.code, resumed.stderr).toBe(0);
-  expect(await totalsOf(table)).toEqual(totalsFor(rows));
-});
+test.each(someOf(['SIGKILL', 'SIGINT'] as const, 1))(
+  'an import resumes after %s',
+  async (signal) => {
+    const [rows, table] = [8 * ROWS, signal.toLowerCase()];
+    const file = fileWith(`${table}.csv`, csvOf(linesOf(0, rows)));
+    const before = await written();
+    const args = commandOf(table, [file, '--create', '--dimensions', 'device']);
+    const env = { ...process.env, ...environment() };
+    const child = spawn(process.execPath, [PROGRAM, ...args], { env, stdio: 'ignore' });
+    const ended = once(child, 'exit');
+    await expect.poll(written, { timeout: 120_000, interval: 10 }).toBeGreaterThan(before);
+    child.kill(signal);
+    await ended;
+    const resumed = await importInto(table, [file]);
+    expect(resumed.code, resumed.stderr).toBe(0);
+    expect(await totalsOf(table)).toEqual(totalsFor(rows));
+  },
+);
 
 test('a prefix in a bucket of the server is imported like a directory', async () => {
   await put('year/site=north/a.csv', csvOf(linesOf(0, ROWS)));

@@ -15,7 +15,7 @@ import { Fingerprint } from '../../../src/cli/migrate/fingerprint.ts';
 import { Side } from '../../../src/cli/migrate/sides.ts';
 import { ALL_TIME, LOAD_PREFIX } from '../../../src/cli/migrate/table-pair.ts';
 import { Remarks } from '../../../src/cli/transfer/verdict.ts';
-import { scaled } from '../../harness/scale.ts';
+import { scaled, someOf } from '../../harness/scale.ts';
 import { promqlClient } from '../../promql/client.ts';
 import { seededRandom } from '../../support/seeded-random.ts';
 import { runCommand, startTessera, type Tessera } from '../../support/servers/tessera.ts';
@@ -191,7 +191,7 @@ test('one changed cell, swapped dimension or dropped row is found, on either sid
   expect(await migrate('cells')).toEqual({ copied: rows.length });
   await expectEqualRows('cells');
 
-  for (let round = 0; round < scaled(150, 20); round++) {
+  for (let round = 0; round < scaled(150, 6); round++) {
     const at = random.integer(rows.length);
     const [row, sameTime] = [rows[at]!, rows[at ^ 1]!];
     const [name, all] = oneOf(Object.entries(VALUES));
@@ -336,19 +336,24 @@ test('a change in the last column of a wide table is found', async () => {
   await expectEqualRows('wide');
 });
 
-test.each([
-  [
-    'events',
-    'host varchar, time timestamp, v bigint) WITH (append_only = true',
-    "('a', now(), 1), ('a', now(), 1)",
-  ],
-  ['keyless', 'host varchar, time timestamp, v bigint', '(NULL, now(), 1), (NULL, now(), 2)'],
-  [
-    'devices',
-    'id bigint PRIMARY KEY, name varchar, v bigint',
-    "(1000 + N, 'a', 1), (2000 + N, '', NULL)",
-  ],
-])('the table %s of another Tessera gets each of its rows once', async (table, columns, values) => {
+test.each(
+  someOf(
+    [
+      [
+        'events',
+        'host varchar, time timestamp, v bigint) WITH (append_only = true',
+        "('a', now(), 1), ('a', now(), 1)",
+      ],
+      ['keyless', 'host varchar, time timestamp, v bigint', '(NULL, now(), 1), (NULL, now(), 2)'],
+      [
+        'devices',
+        'id bigint PRIMARY KEY, name varchar, v bigint',
+        "(1000 + N, 'a', 1), (2000 + N, '', NULL)",
+      ],
+    ],
+    1,
+  ),
+)('the table %s of another Tessera gets each of its rows once', async (table, columns, values) => {
   const names = columns
     .split(')')[0]!
     .split(', ')

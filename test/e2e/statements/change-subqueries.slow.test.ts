@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { PrepareQueryCommand } from '@aws-sdk/client-timestream-query';
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
 import { SPOOLED_ROWS_MAX, SPOOLED_SUBQUERIES_MAX } from '../../../src/base/limits/query.ts';
+import { someOf } from '../../harness/scale.ts';
 import { trinoHeaders } from '../../support/clients/trino-call.ts';
 import { type ClockedServer, startClockedServer } from '../../support/servers/clocked-server.ts';
 
@@ -82,7 +83,7 @@ const CONDITIONS = [
   "n < (SELECT count(*) FROM information_schema.tables WHERE table_name = 'inc')",
 ];
 
-test.each(CONDITIONS)('%s', async (template) => {
+test.each(someOf(CONDITIONS, 6))('%s', async (template) => {
   const table = await newTable();
   const condition = template.replace('$t', table);
   const selected = await clocked.rows(`SELECT n FROM ${table} t WHERE ${condition} ORDER BY n`);

@@ -3,6 +3,7 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CreateTableCommand, WriteRecordsCommand } from '@aws-sdk/client-timestream-write';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { scaled } from '../../harness/scale.ts';
 import { loadTable, rowCount } from '../../support/clients/iceberg-client.ts';
 import { type ClockedServer, startClockedServer } from '../../support/servers/clocked-server.ts';
 import { makeDataDir, runCommand } from '../../support/servers/tessera.ts';
@@ -140,19 +141,20 @@ describe('keys', () => {
     const objects = await clocked.objects('tiles');
     const upsert = (rows: string) =>
       `INSERT INTO db.parts ${rows} ON CONFLICT (id) DO UPDATE SET stock = stock + excluded.stock`;
-    for (let round = 0; round < 45; round++) {
+    const each = scaled(15, 5);
+    for (let round = 0; round < 3 * each; round++) {
       await run(upsert(`VALUES (${1 + (round % 3)}, 1)`));
       await clocked.advance('5m');
     }
     expect((await clocked.objects('tiles')).filter((key) => !objects.includes(key))).toEqual([]);
     expect(await run('SELECT id, stock FROM db.parts WHERE stock > 0 ORDER BY id')).toBe(
-      '1,15 2,15 3,15',
+      `1,${each} 2,${each} 3,${each}`,
     );
     await clocked.advance('1d');
     expect((await clocked.objects('tiles')).filter((key) => !objects.includes(key))).not.toEqual(
       [],
     );
-    expect(await run('SELECT count(*), sum(stock) FROM db.parts')).toBe('2000,45');
+    expect(await run('SELECT count(*), sum(stock) FROM db.parts')).toBe(`2000,${3 * each}`);
   });
 
   test('any number of upserts of one row can be undone, the last one first', async () => {

@@ -2,7 +2,7 @@
 import { rm } from 'node:fs/promises';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { readManifest } from '../../../src/cli/transfer/export-manifest.ts';
-import { scaled } from '../../harness/scale.ts';
+import { inTurns, scaled } from '../../harness/scale.ts';
 import { differenceOf, matrixOf, promqlClient, type Query } from '../../promql/client.ts';
 import { RandomMetrics } from '../../promql/random-queries.ts';
 import type { SentSeries } from '../../support/clients/messages.ts';
@@ -44,19 +44,22 @@ async function expectExact(queries: readonly Query[]): Promise<void> {
   }
 }
 
+const nextSelectors = inTurns(
+  ['hits_total', 'level', '{__name__="wait_bucket", le=~"2|10"}', 'steady:total'],
+  4,
+);
+
 function wholeBins(seconds: number): readonly Query[] {
-  return ['hits_total', 'level', '{__name__="wait_bucket", le=~"2|10"}', 'steady:total'].flatMap(
-    (selector) => [
-      range(`timestamp(${selector})`, seconds),
-      ...WHOLE_BINS.split(' ').map((name, at) =>
-        range(`${name}(${selector}[${seconds * (1 + (at % 3))}s])`, seconds),
-      ),
-      range(
-        `histogram_quantile(0.9, sum by (le) (rate(${selector}[${seconds}s] offset 10m)))`,
-        seconds,
-      ),
-    ],
-  );
+  return nextSelectors().flatMap((selector) => [
+    range(`timestamp(${selector})`, seconds),
+    ...WHOLE_BINS.split(' ').map((name, at) =>
+      range(`${name}(${selector}[${seconds * (1 + (at % 3))}s])`, seconds),
+    ),
+    range(
+      `histogram_quantile(0.9, sum by (le) (rate(${selector}[${seconds}s] offset 10m)))`,
+      seconds,
+    ),
+  ]);
 }
 
 beforeAll(async () => {
@@ -118,7 +121,7 @@ test('a range query takes the coarsest view that gives the exact result', async 
 });
 
 test(`a random query is exact unless it says otherwise (seed ${testSeed})`, async () => {
-  for (let round = 0; round < scaled(2000, 200); round++) {
+  for (let round = 0; round < scaled(2000, 100); round++) {
     const query = {
       ...random.query(),
       ...(round % 2 && { start: start + 600, end: start + 1800, step: 60 }),
