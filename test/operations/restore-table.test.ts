@@ -158,8 +158,9 @@ test.each(seeds)('a restored table is identical to its source (seed %i)', async 
     const apply = await randomStep(random);
     expect(await apply(copy)).toEqual(await apply(source));
   }
-  for (const table of [source, copy])
-    await clocked.rows(`UNDELETE FROM labs."${table}" WHERE true`).catch(() => {});
+  const undelete = (table: string) =>
+    clocked.rows(`UNDELETE FROM labs."${table}" WHERE true`).catch((error: Error) => error.message);
+  expect(await undelete(copy)).toEqual(await undelete(source));
   await clocked.advance('5h');
   const [found, expected] = [await describeTable(copy), await describeTable(source)];
   expect(found.rows).toEqual(expected.rows);
