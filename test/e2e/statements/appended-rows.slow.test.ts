@@ -6,6 +6,7 @@ import {
   DeleteScheduledQueryCommand,
 } from '@aws-sdk/client-timestream-query';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { scaled } from '../../harness/scale.ts';
 import { type ClockedServer, startClockedServer } from '../../support/servers/clocked-server.ts';
 import { makeDataDir, runCommand } from '../../support/servers/tessera.ts';
 
@@ -331,11 +332,12 @@ describe('an import', () => {
   });
 
   test('compares more files at once than one query can name', async () => {
-    const many = (from: number) =>
-      Object.fromEntries(upTo(600).map((at) => [`${from + at}.csv`, `0,${from + at}`]));
-    await imported('many', many(0));
-    await imported('many', { ...many(0), ...many(600) });
-    expect(await run('SELECT count(*), count(DISTINCT v) FROM db.many')).toBe('1200,1200');
+    const files = (count: number) =>
+      Object.fromEntries(upTo(count).map((at) => [`${at}.csv`, `0,${at}`]));
+    const [known, all] = [scaled(600, 510), scaled(1200, 520)];
+    await imported('many', files(known));
+    await imported('many', files(all));
+    expect(await run('SELECT count(*), count(DISTINCT v) FROM db.many')).toBe(`${all},${all}`);
   });
 
   test('finds its rows after others with their key have been erased', async () => {
