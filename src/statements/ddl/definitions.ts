@@ -67,8 +67,8 @@ export class Definitions {
    * Makes the change, or resolves with 'unchanged' if IF EXISTS or IF NOT EXISTS makes it needless.
    *
    * The table of an unfinished CREATE TABLE … AS does not satisfy IF NOT EXISTS, because its rows
-   * are still hidden and a rollback would remove it. The statement waits for the outcome, as a write
-   * to that table does.
+   * are still hidden and a rollback would remove it. The statement waits for the outcome, as a
+   * write to that table does.
    */
   async conditionally(
     definition: Definition,
