@@ -191,7 +191,7 @@ test('one changed cell, swapped dimension or dropped row is found, on either sid
   expect(await migrate('cells')).toEqual({ copied: rows.length });
   await expectEqualRows('cells');
 
-  for (let round = 0; round < scaled(150, 6); round++) {
+  for (let round = 0; round < scaled(150); round++) {
     const at = random.integer(rows.length);
     const [row, sameTime] = [rows[at]!, rows[at ^ 1]!];
     const [name, all] = oneOf(Object.entries(VALUES));

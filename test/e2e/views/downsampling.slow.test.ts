@@ -121,7 +121,7 @@ test('a range query takes the coarsest view that gives the exact result', async 
 });
 
 test(`a random query is exact unless it says otherwise (seed ${testSeed})`, async () => {
-  for (let round = 0; round < scaled(2000, 100); round++) {
+  for (let round = 0; round < scaled(2000, 200); round++) {
     const query = {
       ...random.query(),
       ...(round % 2 && { start: start + 600, end: start + 1800, step: 60 }),
