@@ -108,7 +108,8 @@ const all = documentedFunctions()
   .flatMap(({ functions }) => functions)
   .filter(({ kind, id }) => (kind !== 'scalar' || /timeseries/.test(id)) && !/unknown$/.test(id))
   .flatMap(casesOf);
-const cases = someOf(all, 8);
+/** Each case takes many seconds, so a run that is scaled down takes its share of its share. */
+const cases = someOf(someOf(all, 6), 6);
 
 let server: Tessera;
 beforeAll(async () => {
