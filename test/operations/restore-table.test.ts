@@ -16,7 +16,7 @@ import {
   type _Record as Record,
   TagResourceCommand,
 } from '@aws-sdk/client-timestream-write';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { RESTORE_CHUNK_BYTES } from '../../src/base/limits/backup.ts';
 import { callOperation } from '../../src/cli/call-operation.ts';
 import type { Random } from '../../src/host/random.ts';
@@ -85,6 +85,13 @@ function recordsOf(random: Random, nowMs: number): readonly Record[] {
   });
 }
 
+/** A busy machine throttles statements, which must not make one table differ from the other. */
+function change(sql: string): Promise<unknown> {
+  const unlessThrottled = (error: Error) =>
+    error.name !== 'ThrottlingException' && Promise.reject(error);
+  return vi.waitUntil(() => clocked.rows(sql).catch(unlessThrottled), 300_000);
+}
+
 /** Returns a step that can be applied to several tables. Its outcome may be an error. */
 async function randomStep(random: Random): Promise<(table: string) => Promise<unknown>> {
   const host = `host = 'h${random.integer(6)}'`;
@@ -105,7 +112,7 @@ async function randomStep(random: Random): Promise<(table: string) => Promise<un
   const records = recordsOf(random, await clocked.now());
   return (table) => {
     const done = statement
-      ? clocked.rows(statement.replace('$', `labs."${table}"`))
+      ? change(statement.replace('$', `labs."${table}"`))
       : clocked.write(table, records);
     return done.catch((error: Error) => error.name);
   };
@@ -159,7 +166,7 @@ test.each(seeds)('a restored table is identical to its source (seed %i)', async 
     expect(await apply(copy)).toEqual(await apply(source));
   }
   const undelete = (table: string) =>
-    clocked.rows(`UNDELETE FROM labs."${table}" WHERE true`).catch((error: Error) => error.message);
+    change(`UNDELETE FROM labs."${table}" WHERE true`).catch((error: Error) => error.message);
   expect(await undelete(copy)).toEqual(await undelete(source));
   await clocked.advance('5h');
   const [found, expected] = [await describeTable(copy), await describeTable(source)];
