@@ -179,9 +179,6 @@ async function outcomeOf(
   }
   if (found === undefined) return 'asked';
   const { stored, rejected } = found;
-  // Nothing is stored if every row lacks the key. An offered reading has to do better than that.
-  const isOffered = Object.keys(hints).some((hint) => hint !== 'names');
-  if (stored.length === 0 && rejected.has(0) && !isOffered) return 'rejected rows';
   if (file.isMixed && hints.rowLines === undefined && rejected.size === 0) return 'wrong: mixed';
   const expected = table.rows
     .filter((_, at) => !rejected.has(file.rowLines[at]!))
