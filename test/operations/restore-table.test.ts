@@ -165,8 +165,7 @@ test.each(seeds)('a restored table is identical to its source (seed %i)', async 
     const apply = await randomStep(random);
     expect(await apply(copy)).toEqual(await apply(source));
   }
-  const undelete = (table: string) =>
-    change(`UNDELETE FROM labs."${table}" WHERE true`).catch((error: Error) => error.message);
+  const undelete = (table: string) => change(`UNDELETE FROM labs."${table}" WHERE true`);
   expect(await undelete(copy)).toEqual(await undelete(source));
   await clocked.advance('5h');
   const [found, expected] = [await describeTable(copy), await describeTable(source)];
