@@ -72,7 +72,7 @@ describe('a clone that is linked or packed', () => {
   const withNpms = (name: string, least: number, run: (npm: string) => Promise<void>) =>
     test.each(someOf([NEWEST_NPM, ...OLDER_NPMS], least))(`${name}, with npm %s`, run);
 
-  withNpms('is installed globally', 2, async (npm) => {
+  withNpms('is installed globally', 3, async (npm) => {
     const { cwd, programs } = newProject(npm);
     const install = `npm_config_prefix=${cwd} ${documented('a clone, globally')}`;
     expect(await shell('npm --version', { cwd, programs })).toBe(`${npm}\n`);
