@@ -138,10 +138,10 @@ export function sharesNames(one: SampleRow, other: SampleRow): boolean {
 }
 
 /** Whether a line of names follows a table of only one row, such as the position of a station. */
-function followsMetadata(line: SampleRow, header: SampleRow, { rows, kinds }: Table): boolean {
+function followsMetadata(line: SampleRow, header: SampleRow, { certain, kinds }: Table): boolean {
   const typed = kinds.filter((kind) => kind === 'time' || kind === 'number').length;
   const isNames = typed > 1 && nameCount(typedCells(line, kinds).words) === typed;
-  const between = rows.filter((row) => header.line < row.line && row.line < line.line);
+  const between = [...certain].filter((row) => header.line < row.line && row.line < line.line);
   return isNames && between.length === 1 && !isMessage(line.cells) && !sharesNames(header, line);
 }
 

@@ -163,6 +163,8 @@ describe('the header is just above the longest run of rows', () => {
     await expect(read(`${T3},5,6\n${FIRST}`)).rejects.toThrow('Use --header-line 2 to leave out');
     const station = 'Station,Lat,Lon\nWeir,52.1,7.3\ndevice,kw,parts\na,1.5,2\nb,2.5,3\n';
     await expect(read(station)).rejects.toThrow('Use --header-line 3 to leave out');
+    const withLegend = station.replace('device', 'kw = power (mean, min, max, or 0)\ndevice');
+    await expect(read(withLegend)).rejects.toThrow('Use --header-line 4 to leave out');
   });
 });
 
