@@ -47,7 +47,7 @@ export interface CommitContext {
   readonly log: TransactionLog;
   readonly signal: AbortSignal;
   readonly retry?: RetryKey | undefined;
-  /** How long each piece of SQL may wait for a query worker. */
+  /** How long the first piece of SQL may wait for a query worker. */
   readonly queueMsMax?: number | undefined;
   /**
    * Returns the operations that commit appended rows in the same record, given the number of

@@ -20,7 +20,7 @@ import type { EncodedPage, PageRequest } from '../../results/pages.ts';
 import type { PreparedQuery } from '../prepare/open-statement.ts';
 import type { PreparedStatement } from '../prepare/prepare-statement.ts';
 import { errorOfBucket, errorOfFailure } from './client-errors.ts';
-import { StatementPages, VALUES_PAGE } from './statement-pages.ts';
+import { type Queueing, StatementPages, VALUES_PAGE } from './statement-pages.ts';
 import type { PreparerOptions, StatementRequest } from './statement-preparer.ts';
 import { StatementPreparer } from './statement-preparer.ts';
 
@@ -88,10 +88,7 @@ export class QueryEngine {
    * Returns a function that runs SQL in a query worker. It waits in the same queue as the queries
    * of the sender's account.
    */
-  sqlOverFiles(
-    sender: Parameters<StatementPages['pagesOfPlan']>[1],
-    signal: AbortSignal,
-  ): ExecuteSql {
+  sqlOverFiles(sender: Queueing, signal: AbortSignal): ExecuteSql {
     return async (text, kinds) => {
       const types = kinds.map((kind) => ({ kind }));
       const batches: (readonly ResultRow[])[] = [];
@@ -105,7 +102,7 @@ export class QueryEngine {
   /** Like sqlOverFiles(), for a result of any size, whose pages it yields. */
   pagesOverFiles(
     { text, types }: { readonly text: string; readonly types: readonly SqlType[] },
-    sender: Parameters<StatementPages['pagesOfPlan']>[1],
+    sender: Queueing,
     signal: AbortSignal,
     request: PageRequest,
   ): AsyncGenerator<Uint8Array> {

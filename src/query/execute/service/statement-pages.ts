@@ -64,11 +64,11 @@ export interface StatementPagesOptions extends PreparerOptions {
 
 type Runnable = Pick<PreparedQuery, 'physical' | 'release' | 'pinObject'>;
 
-/** The account under which a statement queues for a worker, and how long it may wait. */
-interface Queueing {
-  readonly accountId: string;
-  readonly queueMsMax: number;
-}
+/**
+ * The account under which a statement queues for a worker, and how long it may wait. A statement
+ * that runs several plans passes the same object with each.
+ */
+export type Queueing = Pick<Caller, 'accountId'> & Pick<StatementRequest, 'queueMsMax'>;
 
 /** One attempt to run a statement. */
 interface Running {
@@ -100,6 +100,8 @@ export class StatementPages {
   readonly #permits: Semaphore;
   /** A further limit for plans that stream the rows of objects to DuckDB (isStreamed()). */
   readonly #streaming = new Semaphore(QUERIES_STREAMING_MAX, { lineMax: QUERIES_WAITING_MAX });
+  /** The statements of which a plan has begun in a query worker. */
+  readonly #begun = new WeakSet<Queueing>();
   readonly #mainThread: RunningThread;
 
   constructor(options: StatementPagesOptions) {
@@ -156,11 +158,10 @@ export class StatementPages {
   /** Runs a plan that reads no table in a query worker, and yields its pages. */
   async *pagesOfPlan(
     physical: PhysicalPlan,
-    sender: Pick<StatementRequest, 'queueMsMax'> & Pick<Caller, 'accountId'>,
+    queueing: Queueing,
     signal: AbortSignal,
     request: PageRequest,
   ): AsyncGenerator<Uint8Array> {
-    const queueing = queueingOf({ ...sender, caller: sender });
     const run = this.#inWorkerPool({ physical, release: () => {}, pinObject: undefined }, queueing);
     const cancel = (): void => run.cancel();
     signal.addEventListener('abort', cancel, { once: true });
@@ -286,10 +287,11 @@ export class StatementPages {
 
   /**
    * Runs a plan in a query worker. Each page waits for a permit of its own, so a slow client holds
-   * none between its requests. Only the wait for the first page has a time limit.
+   * none between its requests. Only the wait for the first page of a statement has a time limit, so
+   * that its later plans are not throttled because they wait behind its earlier ones.
    */
   #inWorkerPool({ physical, release, pinObject }: Runnable, queueing: Queueing): Attempt {
-    const { accountId, queueMsMax } = queueing;
+    const { accountId, queueMsMax = QUERY_QUEUE_MS_MAX } = queueing;
     const { workerPool, metrics, timers } = this.#options;
     const run = workerPool.run(physical, release, pinObject);
     let hasBegun = false;
@@ -297,7 +299,9 @@ export class StatementPages {
     let stopTimer = (): void => {};
     const onWait = (leaveLine: CancelWait): void => {
       leave = leaveLine;
-      if (!hasBegun) stopTimer = timers.after(queueMsMax, () => leaveLine(overloadedError()));
+      stopTimer = timers.after(queueMsMax, () => {
+        if (!this.#begun.has(queueing)) leaveLine(overloadedError());
+      });
     };
     const onStreamingWait = (leaveLine: CancelWait): void => {
       leave = leaveLine;
@@ -306,6 +310,7 @@ export class StatementPages {
       page: async (request) => {
         const begin = () => {
           hasBegun = true;
+          this.#begun.add(queueing);
           return run.page(request);
         };
         const admit = () => this.#permits.run(begin, accountId, onWait);
@@ -359,14 +364,8 @@ function isStreamed({ root }: PhysicalPlan): boolean {
   return root.kind === 'sql' && root.inputs.some((input) => 'streamedRows' in input);
 }
 
-function queueingOf({
-  caller,
-  queueMsMax = QUERY_QUEUE_MS_MAX,
-}: {
-  readonly caller: Pick<Caller, 'accountId'>;
-  readonly queueMsMax?: number;
-}): Queueing {
-  return { accountId: caller.accountId, queueMsMax };
+function queueingOf({ caller: { accountId }, queueMsMax }: StatementRequest): Queueing {
+  return { accountId, ...(queueMsMax !== undefined && { queueMsMax }) };
 }
 
 function overloadedError(): ServiceError {
