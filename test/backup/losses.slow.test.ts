@@ -14,6 +14,24 @@ test('a server copies a lost object again within a minute', async () => {
   world.elapsedMs += MINUTE;
   await server.archive();
   expect(await withBackup(world.place, incompleteSpans)).toEqual([]);
+  expect(world.warnings).toEqual(['repaired objects in the backup']);
+  await expectState(world, server.state, {});
+  await server.stop();
+});
+
+test('an object that is sealed during a round is not reported as repaired', async () => {
+  const { world, server } = await backedUp();
+  await server.write();
+  let isSealed = false;
+  world.onUpload = async (key) => {
+    if (isSealed || !key.startsWith('parts/')) return;
+    isSealed = true;
+    await server.seal();
+  };
+  world.elapsedMs += MINUTE;
+  await server.archive();
+  await server.archive();
+  expect([isSealed, world.warnings]).toEqual([true, []]);
   await expectState(world, server.state, {});
   await server.stop();
 });

@@ -83,6 +83,8 @@ export class World {
   skewMs = 0;
   /** The states that any server has had. */
   readonly states: State[] = [{ atMs: 0, rows: [], first: 0, objects: [] }];
+  /** The warnings that the backup of any server has logged. */
+  readonly warnings: string[] = [];
   passphrase: string | undefined;
   /** A target that "loses responses" may store a file although the request fails. */
   outage: 'none' | 'down' | 'loses responses' = 'none';
@@ -231,7 +233,9 @@ export class ModelServer {
     await writeFile(`${dataDir}/clock.json`, JSON.stringify(trusted));
     const openBackupTarget = () => world.openTarget();
     const platform = { ...MACHINE, clock: world.clock, timers: this.#timers, openBackupTarget };
-    const backup = new ServerBackup({ config, logger, platform } as never, storage);
+    const warn = (...parts: unknown[]) => void world.warnings.push(String(parts.at(-1)));
+    const context = { config, logger: Object.assign(logger.child({}), { warn }), platform };
+    const backup = new ServerBackup(context as never, storage);
     const memory = { trimLogs: () => rows.trim(this.state.first as LogIndex) };
     const metrics = { bytes: { inc() {}, total: () => 0 }, failures: { inc() {} } };
     await backup.start({

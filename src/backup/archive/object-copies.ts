@@ -92,8 +92,11 @@ export class ObjectCopies {
     return count;
   }
 
-  /** Copies those objects that the repository lacks, and resolves with their number. */
-  async copyMissing(repository: Destination, stored: StoredFiles): Promise<number> {
+  /**
+   * Copies those objects that the repository lacks, and resolves with their number. It does not
+   * count the keys in `fresh`, which the repository is not expected to have yet.
+   */
+  async copyMissing(repository: Destination, stored: StoredFiles, fresh?: ReadonlySet<string>) {
     if (stored.objects.length + stored.manifests.length === 0) return 0;
     const present = new FingerprintSet();
     let listed = 0;
@@ -105,7 +108,7 @@ export class ObjectCopies {
     for await (const batch of this.#batches(repository, stored)) {
       const missing = batch.filter(({ key }) => !present.has(objectKey(key)));
       await this.copy(repository, missing);
-      count += missing.filter(({ key }) => !this.lost.has(key)).length;
+      count += missing.filter(({ key }) => !this.lost.has(key) && !fresh?.has(key)).length;
     }
     return count;
   }

@@ -24,6 +24,7 @@ import type { Progress } from '../archive/progress.ts';
 import { type Chains, listChains } from '../repository/chains.ts';
 import type { Checkpoint } from '../repository/checkpoint.ts';
 import { timelineOf } from '../repository/layout.ts';
+import { addedObjects } from '../repository/metadata-records.ts';
 import type { Repository } from '../repository/repository.ts';
 import { listTimelines } from '../repository/timelines.ts';
 import { candidatesAt } from '../restore/choose-timeline.ts';
@@ -107,17 +108,18 @@ export class Upkeep {
   /** Throws BackupDamaged if a segment is missing. `isLast` tells that the server is stopping. */
   async check(
     repository: Repository,
-    { chain, segment }: Progress,
+    { chain, segment, watermark }: Progress,
     isLast: boolean,
   ): Promise<void> {
     const { captureMetadata, clock, copies, files, foregroundObjectsMax } = this.#deps;
-    const { state } = captureMetadata();
+    const { state, position } = captureMetadata();
     const { objects } = state.tiles.totals;
     const pauseMs = objects * BACKUP_CHECK_MS_PER_OBJECT;
     const isDue = pauseMs <= BACKUP_INSPECTION_MS || (!isLast && this.#hasPassed('check', pauseMs));
     if (this.#health === undefined || objects > foregroundObjectsMax || !isDue) return;
     await requireSegments(repository.objects, chain, this.#health.firstNeeded, segment);
-    this.#logRepairs(await copies.copyMissing(repository, referencedFiles(state)));
+    const fresh = await this.#addedBetween(watermark.get(this.#deps.metadataLog) ?? 0, position);
+    this.#logRepairs(await copies.copyMissing(repository, referencedFiles(state), fresh));
     files?.recheck();
     this.#lastMs.check = clock.elapsedMs();
   }
@@ -150,6 +152,17 @@ export class Upkeep {
     const unread = checkpoints - this.#reachability.knownCheckpoints;
     const isLong = unread * (objects + OBJECTS_PER_REQUEST) > foregroundObjectsMax;
     return isLong && objects > 0 ? this.#inBackground(prune()) : await prune();
+  }
+
+  /** Returns the keys of the objects that a range of metadata records has added. */
+  async #addedBetween(from: number, until: number): Promise<ReadonlySet<string>> {
+    const keys = new Set<string>();
+    if (from >= until) return keys;
+    for await (const entry of this.#deps.readLog(this.#deps.metadataLog, from)) {
+      for (const { key } of addedObjects([entry])) keys.add(key);
+      if (entry.index + 1 >= until) break;
+    }
+    return keys;
   }
 
   #inBackground(work: Promise<void>): void {
