@@ -36,11 +36,12 @@ test('the first click lists the metrics, and a counter is charted as a rate', as
     .poll(() => listed.allTextContents())
     .toEqual([expect.stringMatching(/^disk_reads_total counter .*disk/)]);
   await page.keyboard.press('Enter');
-  // Each of the two disks counts 120 in a minute.
-  await page
-    .getByRole('gridcell', { name: /^4(\.0)?$/ })
-    .first()
-    .waitFor();
+  // Each of the two disks counts 120 in a minute. The first rows have incomplete windows.
+  const middleRows = async () => {
+    await page.getByRole('grid').evaluate((grid) => grid.scrollTo(0, grid.scrollHeight / 2));
+    return await page.getByRole('gridcell').allTextContents();
+  };
+  await expect.poll(middleRows).toContainEqual(expect.stringMatching(/^4(\.0)?$/));
   expect(await page.getByLabel('Show').inputValue()).toBe('rate');
   await page.getByRole('tab', { name: 'pumps' }).waitFor();
 
