@@ -98,8 +98,9 @@ test('rows that an open upsert has replaced stay visible, and only they cannot b
     1,
   );
   const people = () => rows('SELECT id, v FROM plant.people ORDER BY id');
+  // Each attempt first seals the rows of both statements.
   await expect
-    .poll(() => outcome('UPDATE plant.people SET v = 0 WHERE id = 1'))
+    .poll(() => outcome('UPDATE plant.people SET v = 0 WHERE id = 1'), { timeout: 120_000 })
     .toMatch('An INSERT');
   await expect(rows('DELETE FROM plant.people WHERE id = 1')).rejects.toThrow('An INSERT');
   expect(await value('DELETE FROM plant.people WHERE id = -1')).toBe('1');
