@@ -93,9 +93,9 @@ export default defineConfig({
         expect: SERVER_POLLS,
         // The first run builds earlier releases and installs clients.
         testTimeout: 900_000,
-        // Each takes about half a core, and members that get no processor for half a second lose
-        // what they own.
-        maxWorkers: 3,
+        // Even an idle cluster takes up to half a core for its heartbeats, so a third one on two
+        // cores would leave little for the tests. Starved members also lose what they own.
+        maxWorkers: Math.min(availableParallelism(), 4),
         sequence: { groupOrder: 1 },
       }),
       project('soak', {
