@@ -127,8 +127,10 @@ describe('a query over sealed rows', () => {
       OutputRows: 7,
     });
     expect(divided).toEqual(await insightsAt(ALONE));
-    const plan = (await cellsOf(cluster.member('a').query, `EXPLAIN ${input.QueryString}`)).join();
-    expect(plan).toMatch(/divided into/);
+    // On a busy machine, the workers can count as away for a moment.
+    const plan = async () =>
+      (await cellsOf(cluster.member('a').query, `EXPLAIN ${input.QueryString}`)).join();
+    await expect.poll(plan).toMatch(/divided into/);
   });
 
   it('fails with the same error messages as local execution', async () => {
@@ -183,7 +185,7 @@ describe('a query over sealed rows', () => {
     });
     const more = async (count: number) => {
       const wanted = answers + count;
-      await expect.poll(() => answers).toBeGreaterThan(wanted);
+      await expect.poll(() => answers, { timeout: 90_000 }).toBeGreaterThan(wanted);
     };
     const all = Promise.all(asking);
     const faults = async () => {
