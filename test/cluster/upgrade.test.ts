@@ -35,7 +35,7 @@ const SLOW = { timeout: 90_000 };
 const HELD_BACK = ['--compatible-with', PREVIOUS_RELEASE.version, '--tile-rows', '5000'];
 
 /** Starts three members of the previous release, and resolves when they have sealed rows. */
-async function startPreviousCluster() {
+async function startPreviousCluster(tables: Readonly<typeof TABLES>) {
   const previous = previousProgram();
   const parts = await startCommonParts();
   onTestFinished(parts.dispose);
@@ -56,8 +56,8 @@ async function startPreviousCluster() {
   const first = clockedServerOf(running.get('a')!);
   await createDatabase(first.server);
   const late = { MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true } };
-  for (const { table } of TABLES) await first.createTable(table, { ...retention(3, 30), ...late });
-  const all = TABLES.map((one) => new Traffic({ members, database: 'labs', ...LOAD, ...one }));
+  for (const { table } of tables) await first.createTable(table, { ...retention(3, 30), ...late });
+  const all = tables.map((one) => new Traffic({ members, database: 'labs', ...LOAD, ...one }));
 
   const sql = (text: string) => rowsOf(members()[0]!.query, text);
   const isMarked = () =>
@@ -92,7 +92,7 @@ async function startPreviousCluster() {
 }
 
 test('a rolling upgrade from the previous release loses no row', needs('history'), async () => {
-  const cluster = await startPreviousCluster();
+  const cluster = await startPreviousCluster(TABLES);
   const { previous, parts, start, remove, isMarked, expectServing } = cluster;
   for (const [at, zone] of CLUSTER_ZONES.entries()) {
     expect(await remove(zone).stop()).toBe(0);
@@ -136,7 +136,8 @@ test(
   'a cluster that was held back is rolled back, and loses no row',
   needs('history'),
   async () => {
-    const cluster = await startPreviousCluster();
+    // The table of late rows is the first to get objects, so every run has it.
+    const cluster = await startPreviousCluster(TABLES.slice(-scaled(TABLES.length, 2)));
     const { previous, start, remove, sql, expectServing } = cluster;
     const expectHistory = async (hosts: number): Promise<void> => {
       const sum = String(hosts * SUM_OF_A_HOST + 14_400);

@@ -30,7 +30,7 @@ import { scenarioOf } from './scenarios.ts';
 
 const HOUR = 3_600_000;
 const PAUSE_MS = 30;
-const crashCount = Number(testSetting('TESSERA_CRASHES') ?? scaled(CRASH_POINTS.length, 12));
+const crashCount = Number(testSetting('TESSERA_CRASHES') ?? scaled(CRASH_POINTS.length, 8));
 /** After a crash, this many of the newest tables are checked. The last server checks all. */
 const CHECKED_TABLES = scaled(crashCount, 2);
 

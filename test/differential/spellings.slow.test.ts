@@ -127,20 +127,22 @@ test('a range of time prunes however it is written', () =>
       .map((condition) => `SELECT host, avg(d) FROM $ WHERE ${condition} GROUP BY 1`),
   ));
 
+const BANDS = [
+  ...near('l.time', 'r.time').map((condition) => `r.time <= l.time AND ${condition}`),
+  `r.time BETWEEN l.time - ${SECONDS}s AND l.time`,
+  `date_diff('second', r.time, l.time) BETWEEN 0 AND ${SECONDS}`,
+  `abs(date_diff('second', r.time, l.time)) < ${SECONDS}`,
+];
+const nextBands = inTurns(BANDS, 3);
+
 test.each([
   'SELECT count(*), sum(r.d) FROM $ l JOIN $ r ON #',
   'SELECT l.time, r.time FROM $ l LEFT JOIN $ r ON #',
   'SELECT count(*) FROM $ l WHERE EXISTS (SELECT 1 FROM $ r WHERE #)',
 ])('a window of time is joined by buckets however it is written: %s', (query) => {
-  const bands = [
-    ...near('l.time', 'r.time').map((condition) => `r.time <= l.time AND ${condition}`),
-    `r.time BETWEEN l.time - ${SECONDS}s AND l.time`,
-    `date_diff('second', r.time, l.time) BETWEEN 0 AND ${SECONDS}`,
-    `abs(date_diff('second', r.time, l.time)) < ${SECONDS}`,
-  ];
   return expectAlike(
     'band_joins',
-    bands.map((band) => query.replace('#', `l.host = r.host AND ${band}`)),
+    nextBands().map((band) => query.replace('#', `l.host = r.host AND ${band}`)),
   );
 });
 

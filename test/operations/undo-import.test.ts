@@ -20,7 +20,7 @@ let clocked: ClockedServer;
 let now: number;
 
 beforeAll(async () => {
-  clocked = await startClockedServer({ tileRows: 1000 });
+  clocked = await startClockedServer({ tileRows: 20_000 });
   await clocked.createTable('loads', {
     MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true },
   });

@@ -5,6 +5,7 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { scaled } from '../harness/scale.ts';
 import { nodeVersions } from '../../src/host/process/node-support.ts';
 import { NPM_ONLINE } from '../harness/environment.ts';
 import { needs } from '../harness/needs.ts';
@@ -13,6 +14,8 @@ import { rowsOf } from '../support/sql/rows.ts';
 
 /** Versions of Node that Linux distributions with long support include. */
 const VERSIONS = ['12.22.12', '18.20.8'];
+/** Each has a thousand rows, and together they have enough for a bulk load. */
+const DEVICES = scaled(300, 60);
 
 function nodeOf(version: string): string {
   const env = { ...process.env, ...NPM_ONLINE };
@@ -30,13 +33,13 @@ test('the oldest Node serves, loads, exports and imports', needs('linux'), async
     await sql('CREATE DATABASE plant');
     await sql(`CREATE TABLE plant.readings AS
       SELECT ago(30d) + i * 1m AS time, 'Gerät ' || CAST(d AS varchar) AS device, 0.5 * i AS celsius
-      FROM UNNEST(sequence(1, 1000)) AS a (i), UNNEST(sequence(1, 300)) AS b (d)`);
+      FROM UNNEST(sequence(1, 1000)) AS a (i), UNNEST(sequence(1, ${DEVICES})) AS b (d)`);
     for (const format of ['parquet', 'csv']) {
       const file = join(server.dataDir, `as-${format}`);
       run('export', '--table', 'plant.readings', '--format', format, '--to', file);
       run('import', file, '--database', 'plant', '--table', format, '--create');
       expect(await sql(`SELECT count(*), max(celsius) FROM plant.${format}`)).toEqual([
-        ['300000', '500.0'],
+        [`${DEVICES * 1000}`, '500.0'],
       ]);
     }
     expect(run('query', 'SELECT min(device) FROM plant.csv', '--format', 'table')).toContain(

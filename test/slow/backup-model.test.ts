@@ -25,7 +25,7 @@ import { scaled } from '../harness/scale.ts';
 import { testSeed } from '../support/test-seed.ts';
 
 const RUNS = Number(testSetting('TESSERA_BACKUP_RUNS') ?? 1);
-const STEPS = Number(testSetting('TESSERA_BACKUP_STEPS') ?? scaled(70, 25));
+const STEPS = Number(testSetting('TESSERA_BACKUP_STEPS') ?? scaled(70, 15));
 const SERVERS_MAX = 3;
 
 class Operator {

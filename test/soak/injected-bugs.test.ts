@@ -93,7 +93,7 @@ const all = Object.keys(DETECTIONS) as BugName[];
 /** A run that is scaled down takes the bugs that are found in the fewest steps. */
 const names = all
   .toSorted((a, b) => DETECTIONS[a].steps - DETECTIONS[b].steps)
-  .slice(0, scaled(all.length, 4));
+  .slice(0, scaled(all.length, 2));
 for (const bug of names.filter((_, at) => at % parts === part - 1)) {
   const { description } = INJECTED_BUGS[bug];
   test(`the simulation notices when ${description}`, { timeout: 600_000 }, () => detect(bug));

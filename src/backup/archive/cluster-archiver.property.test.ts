@@ -7,6 +7,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
+import { scaled } from '../../../test/harness/scale.ts';
 import { shareCatalog } from '../../../test/support/components/new-catalog.ts';
 import { seededRandom } from '../../../test/support/seeded-random.ts';
 import { testSeed } from '../../../test/support/test-seed.ts';
@@ -33,7 +34,7 @@ import { listChains } from '../repository/chains.ts';
 
 const METADATA = 'metadata';
 const SHARDS = ['shard-0', 'shard-1', 'shard-2'];
-const STEPS = 150;
+const STEPS = scaled(150, 50);
 const MINUTE = 60_000;
 const random = seededRandom(testSeed);
 const root = mkdtempSync(join(tmpdir(), 'tessera-shared-'));

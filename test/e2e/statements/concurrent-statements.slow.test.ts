@@ -66,7 +66,7 @@ test(`concurrent clients see one order (seed ${testSeed})`, { timeout: 900_000 }
   };
   await execute(site, 'CREATE SCHEMA plant');
   const clients = new ConcurrentClients(site, { bulkRows: 6000 });
-  for (let round = 0; round < scaled(14, 4); round++) {
+  for (let round = 0; round < scaled(14, 3); round++) {
     const backsUp = round % 6 === 1;
     const killing =
       round % 3 === 2 && sleep(100 + random.integer(500)).then(() => (starting = restart()));
