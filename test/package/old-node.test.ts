@@ -5,10 +5,10 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { scaled } from '../harness/scale.ts';
 import { nodeVersions } from '../../src/host/process/node-support.ts';
 import { NPM_ONLINE } from '../harness/environment.ts';
 import { needs } from '../harness/needs.ts';
+import { scaled } from '../harness/scale.ts';
 import { PROGRAM, startTessera } from '../support/servers/tessera.ts';
 import { rowsOf } from '../support/sql/rows.ts';
 
