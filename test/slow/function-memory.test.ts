@@ -142,7 +142,7 @@ test('resampled series are turned into rows, also where SQL builds them', async 
     SELECT interpolate_linear(create_time_series(time, v), sequence(min(time), max(time), 1h))
       AS hourly
     FROM ${TABLE} GROUP BY host) CROSS JOIN UNNEST(hourly) AS p (time, value)`;
-  for (const hint of someOf(['', '/*+ NO_FAST_PATHS(kernels) */ '], 1))
+  for (const hint of ['', '/*+ NO_FAST_PATHS(kernels) */ '])
     expect(await rowsOf(server.query, hint + resampled)).toEqual([['1200', '1200']]);
   expect(peakMemoryBytes(server.pid)).toBeLessThan(2 ** 30);
 });
