@@ -15,7 +15,7 @@ export function retentionHorizon(retention: Retention, nowNanos: bigint): bigint
 
 /**
  * How long expired rows may wait for the rest of their tile to expire. After that their objects are
- * rewritten without them, which happens to a row at most eight times.
+ * rewritten without them, which happens to a row about eight times at most.
  */
 export function expiryGraceNanos({ memoryHours, magneticDays }: Retention): bigint {
   return BigInt(Math.max(48, Math.ceil(memoryHours / 8) + 3 * magneticDays)) * HOUR_NANOS;

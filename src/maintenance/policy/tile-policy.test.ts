@@ -132,6 +132,15 @@ describe('a tile whose times are all older than the table keeps them', () => {
   });
 });
 
+test.each([
+  [720, 720],
+  [900, 748],
+])('with hot rows since hour %i, an overdue object is trimmed up to hour %i', (oldest, before) => {
+  const object = objectOf(690, 950, 5);
+  const task = needOf(tileOf({ active, objects: [object] }), { oldest });
+  expect(task).toEqual({ kind: 'trim', key: object.key, before: hour(before) });
+});
+
 test('deleted rows are forgotten after a day, but not by a clock that is doubted', () => {
   const object = objectOf(990, 991, 5);
   const tile = tileOf({ deleted: [{ atMs: (NOW - 25) * 3_600_000, object }] });

@@ -165,11 +165,14 @@ export function nextTileTask(tile: Tile, facts: TileFacts): TileTask | undefined
 
 /** Removes expired rows from a tile that ends much later, or never. */
 function overdueTask(tile: Tile, facts: TileFacts): TileTask | undefined {
-  const before = horizons(facts).kept as Nanos;
-  const overdue = before - graceOf(facts);
+  const { kept } = horizons(facts);
+  const overdue = kept - graceOf(facts);
   const hot = tile.active === undefined ? undefined : facts.extentOf(tile.active);
   const objects = tile.objects.filter(({ minTime }) => minTime <= overdue);
   if (hot !== undefined && hot.oldest <= overdue) return { kind: 'seal', why: 'late' };
+  // A hot row may have lost to a stored one by its version. If only the stored one were removed,
+  // a longer retention would show the loser in its place.
+  const before = smaller(kept, hot?.oldest ?? kept) as Nanos;
   const object = objects.find((each) => !facts.views?.needs(tile, timesBefore(each, before)));
   if (object !== undefined) return { kind: 'trim', key: object.key, before };
   // The bins from the oldest hot row on stay live until it is sealed.

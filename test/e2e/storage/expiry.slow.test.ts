@@ -55,6 +55,35 @@ test('deleted rows do not come back with a longer retention', async () => {
   expect(await one('SELECT count(*) FROM labs.hidden')).toBe('0');
 });
 
+test('a late record that has lost by its version does not come back instead of the row', async () => {
+  await clocked.createTable('outdated', {
+    RetentionProperties: {
+      MemoryStoreRetentionPeriodInHours: 1,
+      MagneticStoreRetentionPeriodInDays: 100,
+    },
+    MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true },
+  });
+  const now = await clocked.now();
+  const record = (days: number, Version: number) => ({
+    Dimensions: [{ Name: 'host', Value: 'a' }],
+    MeasureName: 'version',
+    MeasureValue: String(Version),
+    Time: String(now - days * 86_400_000),
+    Version,
+  });
+  const stored = [99, 85, 1].map((days) => record(days, 2));
+  await clocked.write('outdated', stored);
+  await pass('1h');
+  await clocked.write('outdated', [record(85, 1)]);
+  // The oldest row becomes overdue, and the second one expires while its rival is still in memory.
+  await pass('20d');
+  await keep('outdated', '200d');
+  const versions = 'SELECT DISTINCT measure_value::double FROM labs.outdated';
+  expect(await clocked.rows(versions)).toEqual([['2.0']]);
+  const oldest = 'SELECT count(*) FROM labs.outdated WHERE time < ago(110d)';
+  expect(await one(oldest)).toBe('0');
+});
+
 test('a statement that shortens the retention by mistake can be taken back for a day', async () => {
   const count = (table: string) => one(`SELECT count(*) FROM labs.${table}`);
   const tables = ['mistaken', '"mistaken$markers"'];
