@@ -22,6 +22,7 @@ export class PowerDisk {
   /** An empty directory on the disk. */
   readonly directory: string;
   readonly #home: string;
+  #cuts = 0;
 
   private constructor(home: string) {
     this.#home = home;
@@ -46,6 +47,7 @@ export class PowerDisk {
 
   /** Cuts the power. Writers must be paused first, and killed afterwards. */
   async cut(): Promise<void> {
+    this.#cuts++;
     // This canary detects a power cut that loses nothing.
     await writeFile(this.#unsynced, 'never synced');
     await run('cp', [this.#file, this.#left]);
@@ -78,8 +80,9 @@ export class PowerDisk {
     return join(this.#home, 'mounted');
   }
 
+  /** Each cut has its own file, because ext4 flushes one that is overwritten when it is closed. */
   get #unsynced(): string {
-    return join(this.#mounted, 'unsynced');
+    return join(this.#mounted, `unsynced-${this.#cuts}`);
   }
 
   async #mount(): Promise<void> {
