@@ -6,12 +6,15 @@
  *
  * fzstd allocates whatever window a frame declares, and decodes all the input that it is given at
  * once, although four bytes can expand to 128 KB. This module therefore reads the framing itself,
- * checks it, and passes single blocks to fzstd. It also verifies the checksum, which fzstd skips.
+ * checks it and each block (zstandard-blocks.ts), and passes single blocks to fzstd. It also
+ * verifies the checksum, which fzstd skips.
  */
 import { Decompress } from 'fzstd';
 import { joined } from '../../base/bytes/bytes.ts';
 import { XxHash64 } from '../../base/bytes/xxhash64.ts';
 import { ZSTANDARD_WINDOW_BYTES_MAX } from '../../base/limits/formats.ts';
+import { BlockChecker } from './zstandard-blocks.ts';
+import { damaged } from './zstandard-tables.ts';
 
 const MAGIC = 0xfd2fb528;
 /** The magic number of skippable frames, without its lowest four bits. */
@@ -19,7 +22,7 @@ const SKIPPABLE = 0x184d2a5;
 const BLOCK_HEADER_BYTES = 3;
 const BLOCK_BYTES_MAX = 128 * 1024;
 const CHECKSUM_BYTES = 4;
-const RUN_BLOCK = 1;
+const [RUN_BLOCK, COMPRESSED_BLOCK] = [1, 2];
 
 /**
  * fzstd moves its whole window after each block. With a window above the 8 MB that the RFC
@@ -29,6 +32,7 @@ const LARGE_WINDOW = { bytes: 8 * 1024 * 1024, freeBlocks: 256, blockBytesMin: 1
 
 interface Frame {
   readonly decoder: Decompress;
+  readonly checker: BlockChecker;
   readonly windowBytes: number;
   /** The hash of the content so far, if the frame ends with a checksum. */
   readonly hash: XxHash64 | undefined;
@@ -69,7 +73,7 @@ export class ZstandardDecoder {
       this.#skipBytes = 8 + littleEndian(input, 4, 4);
       return true;
     }
-    if (magic !== MAGIC) throw new Error('the Zstandard data is damaged');
+    if (magic !== MAGIC) throw damaged();
     const header = parseFrameHeader(input);
     if (header === undefined) return false;
     const { length, windowBytes, hasChecksum } = header;
@@ -85,27 +89,30 @@ export class ZstandardDecoder {
       this.#outputBytes += block.length;
       if (block.length > 0) this.#output.push(block);
     });
-    this.#frame = { decoder, windowBytes, hash };
+    const checker = new BlockChecker(Math.min(windowBytes, BLOCK_BYTES_MAX));
+    this.#frame = { decoder, checker, windowBytes, hash };
     decoder.push(this.#take(length));
     return true;
   }
 
   /** Returns false if more input is needed. */
-  #readBlock({ decoder, windowBytes, hash }: Frame): boolean {
+  #readBlock({ decoder, checker, windowBytes, hash }: Frame): boolean {
     if (this.#input.length < BLOCK_HEADER_BYTES) return false;
     const header = littleEndian(this.#input, 0, BLOCK_HEADER_BYTES);
     const isLast = (header & 1) === 1;
-    const size = header >>> 3;
-    if (size > BLOCK_BYTES_MAX) throw new Error('the Zstandard data is damaged');
-    const contentBytes = ((header >>> 1) & 3) === RUN_BLOCK ? 1 : size;
+    const [type, size] = [(header >>> 1) & 3, header >>> 3];
+    if (size > BLOCK_BYTES_MAX) throw damaged();
+    const contentBytes = type === RUN_BLOCK ? 1 : size;
     const length = BLOCK_HEADER_BYTES + contentBytes + (isLast && hash ? CHECKSUM_BYTES : 0);
     if (this.#input.length < length) return false;
     if (windowBytes > LARGE_WINDOW.bytes) this.#countLargeWindowBlock();
     const block = this.#take(length);
+    if (type === COMPRESSED_BLOCK)
+      checker.check(block.subarray(BLOCK_HEADER_BYTES).subarray(0, size));
     try {
       decoder.push(block, isLast);
     } catch (cause) {
-      throw new Error('the Zstandard data is damaged', { cause });
+      throw damaged({ cause });
     }
     if (!isLast) return true;
     this.#frame = undefined;
