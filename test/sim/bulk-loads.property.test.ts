@@ -157,8 +157,10 @@ test.each(runs)(
 );
 
 test('objects are kept if it is unknown whether their record was committed', async () => {
-  const { ground, world, loads, rows } = await openSide(testSeed, 'plain', 8);
-  const records = fleet(seededRandom(testSeed), BigInt(ground.clock.nowMs()) * 1_000_000n);
+  // An even seed has the larger memory. A batch that does not fit would take the write path.
+  const { ground, world, loads, rows } = await openSide(2 * testSeed, 'plain', 8);
+  const dayAgo = BigInt(ground.clock.nowMs()) * 1_000_000n - 24n * HOUR;
+  const records = fleet(seededRandom(testSeed), dayAgo);
   const commit = world.catalog.commit.bind(world.catalog);
   let hasFailed = false;
   vi.spyOn(world.catalog, 'commit').mockImplementation(async (...args) => {
