@@ -1,7 +1,8 @@
 /**
  * Checks the compressed blocks of a Zstandard frame (RFC 8878, section 3.1.1.3) before the library
- * fzstd decodes them. It trusts their tables and lengths, so a few damaged bytes could keep it busy
- * for ever, or make it return wrong data.
+ * fzstd decodes them. fzstd trusts their tables and lengths, so a few damaged bytes could keep it
+ * busy for ever. It also misreads some very large offsets. Other damage is left to fzstd and to the
+ * frame's checksum.
  *
  *   block       literals │ number of sequences │ three tables │ bits, which are read backwards
  *   sequence    take some literals, and then copy a match of some length from an earlier offset
@@ -17,13 +18,13 @@ import {
 
 const [RAW_LITERALS, REPEATED_LITERAL, HUFFMAN_LITERALS] = [0, 1, 2];
 const [PREDEFINED_TABLE, SINGLE_SYMBOL, DESCRIBED_TABLE] = [0, 1, 2];
-/** A Huffman table whose first byte is lower has its weights coded with a state table. */
-const PLAIN_WEIGHTS = 128;
+/** If a Huffman table starts with a byte below this, its weights are coded with a state table. */
+const PLAIN_WEIGHTS_MIN = 128;
 
 const times = (count: number, value: number) => new Array<number>(count).fill(value);
 const upTo16 = (from: number) => Array.from({ length: 17 - from }, (_, at) => from + at);
 
-/** A symbol stands for a base length, to which its number of bits from the stream is added. */
+/** A length is `bases[symbol]` plus the value of the next `bits[symbol]` bits of the stream. */
 function lengthCodes(shortest: number, bits: readonly number[]) {
   const bases = [shortest];
   for (const width of bits) bases.push(bases.at(-1)! + (1 << width));
@@ -37,10 +38,10 @@ const MATCH_LENGTHS = lengthCodes(3, [
 ]);
 
 /** The literal lengths, the offsets and the match lengths, in the order of their tables. */
-const FIELDS = [
+const SEQUENCE_FIELDS = [
   {
     logMax: 9,
-    symbols: 36,
+    symbolsMax: 36,
     predefined: stateTableOf({
       log: 6,
       counts: [
@@ -60,7 +61,7 @@ const FIELDS = [
   },
   {
     logMax: 8,
-    symbols: 32,
+    symbolsMax: 32,
     predefined: stateTableOf({
       log: 5,
       counts: [...times(6, 1), 2, 2, 2, ...times(15, 1), ...times(5, -1)],
@@ -68,7 +69,7 @@ const FIELDS = [
   },
   {
     logMax: 9,
-    symbols: 53,
+    symbolsMax: 53,
     predefined: stateTableOf({
       log: 6,
       counts: [1, 4, 3, ...times(6, 2), ...times(37, 1), ...times(7, -1)],
@@ -78,11 +79,11 @@ const FIELDS = [
 
 /** One instance checks the blocks of one frame, because a block may reuse earlier tables. */
 export class BlockChecker {
-  readonly #outputBytesMax: number;
+  readonly #blockBytesMax: number;
   readonly #tables: StateTable[] = [];
 
-  constructor(outputBytesMax: number) {
-    this.#outputBytesMax = outputBytesMax;
+  constructor(blockBytesMax: number) {
+    this.#blockBytesMax = blockBytesMax;
   }
 
   /** Throws unless the content of this compressed block is safe to decode. */
@@ -96,18 +97,18 @@ export class BlockChecker {
       if (sums.literalBytes > literals.bytes) throw damaged();
       outputBytes += sums.matchBytes;
     }
-    if (end > block.length || outputBytes > this.#outputBytesMax) throw damaged();
+    if (end > block.length || outputBytes > this.#blockBytesMax) throw damaged();
   }
 
   /** Returns the first byte after the tables. */
   #readTables(block: Uint8Array, from: number): number {
     let at = from + 1;
-    for (const [index, field] of FIELDS.entries()) {
+    for (const [index, field] of SEQUENCE_FIELDS.entries()) {
       const mode = (block[from]! >> (6 - 2 * index)) & 3;
       if (mode === PREDEFINED_TABLE) this.#tables[index] = field.predefined;
       else if (mode === SINGLE_SYMBOL) {
         const symbol = block[at++];
-        if (symbol === undefined || symbol >= field.symbols) throw damaged();
+        if (symbol === undefined || symbol >= field.symbolsMax) throw damaged();
         this.#tables[index] = stateTableOf({ log: 0, counts: [...times(symbol, 0), 1] });
       } else if (mode === DESCRIBED_TABLE) {
         const distribution = readDistribution(block, at, field);
@@ -132,9 +133,10 @@ function checkLiterals(block: Uint8Array): { readonly bytes: number; readonly en
   }
   const width = [10, 10, 14, 18][format]!;
   const header = (4 + 2 * width) / 8;
-  if (type === HUFFMAN_LITERALS && block[header]! < PLAIN_WEIGHTS) {
-    // The weights end with their bits. A symbol that has all states would never take any.
-    const { log, counts } = readDistribution(block, header + 1, { logMax: 6, symbols: 256 });
+  if (type === HUFFMAN_LITERALS && block[header]! < PLAIN_WEIGHTS_MIN) {
+    // Weights are decoded until their bits run out. If one symbol has all states, decoding it
+    // takes no bits, so that would never happen.
+    const { log, counts } = readDistribution(block, header + 1, { logMax: 6, symbolsMax: 256 });
     if (counts.includes(1 << log)) throw damaged();
   }
   return { bytes: sizeAt(4, width), end: header + sizeAt(4 + width, width) };
@@ -158,6 +160,7 @@ function sumSequences(stream: Uint8Array, count: number, tables: readonly StateT
     bit -= width;
     return width === 0 ? 0 : bitsAt(stream, bit, width);
   };
+  // These are the current states of the three tables.
   let literal = take(literals.log);
   let offset = take(offsets.log);
   let match = take(matches.log);
@@ -179,10 +182,10 @@ function sumSequences(stream: Uint8Array, count: number, tables: readonly StateT
   return { literalBytes, matchBytes };
 }
 
-/** fzstd reads only four bytes of an offset. One of more than 25 bits can reach into a fifth. */
+/** Throws if an offset has set bits in its fifth byte, because fzstd reads only four. */
 function checkOffset(stream: Uint8Array, bit: number, width: number): void {
   const lost = (bit & 7) + width - 32;
-  if (lost <= 0 || bitsAt(stream, bit + width - lost, lost) === 0) return;
+  if (bit < 0 || lost <= 0 || bitsAt(stream, bit + width - lost, lost) === 0) return;
   throw new Error(
     'its Zstandard matches are more than 64 MB apart; unpack it, or compress it without --long',
   );

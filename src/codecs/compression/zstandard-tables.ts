@@ -10,7 +10,10 @@ export interface Distribution {
   readonly counts: readonly number[];
 }
 
-/** Each state has a symbol. The next state is its base plus its number of bits from the stream. */
+/**
+ * Each state stands for a symbol. The next state is `bases[state]` plus the value of the next
+ * `bits[state]` bits of the stream.
+ */
 export interface StateTable {
   readonly log: number;
   readonly symbols: Uint8Array;
@@ -37,7 +40,7 @@ export function highestBit(value: number): number {
 export function readDistribution(
   bytes: Uint8Array,
   from: number,
-  limits: { readonly logMax: number; readonly symbols: number },
+  limits: { readonly logMax: number; readonly symbolsMax: number },
 ): Distribution & { readonly end: number } {
   let bit = from * 8;
   const take = (count: number) => {
@@ -48,7 +51,8 @@ export function readDistribution(
   if (log > limits.logMax) throw damaged();
   const counts: number[] = [];
   for (let left = 1 << log; left > 0;) {
-    // The count plus one is at most left + 1. The codes that this spares shorten the small values.
+    // The count plus one is stored. The `spare` smallest values take `width` bits, and the others
+    // one bit more, which is just enough to reach `left + 1`.
     const width = highestBit(left + 1);
     const spare = (2 << width) - 1 - (left + 1);
     const low = take(width);
@@ -56,11 +60,11 @@ export function readDistribution(
     counts.push(count);
     left -= Math.abs(count);
     // Groups of two bits tell how many more symbols do not occur.
-    for (let zeros = count === 0 ? 3 : 0; zeros === 3 && counts.length <= limits.symbols;) {
+    for (let zeros = count === 0 ? 3 : 0; zeros === 3 && counts.length <= limits.symbolsMax;) {
       zeros = take(2);
       for (let each = 0; each < zeros; each++) counts.push(0);
     }
-    if (counts.length > limits.symbols) throw damaged();
+    if (counts.length > limits.symbolsMax) throw damaged();
   }
   return { log, counts, end: Math.ceil(bit / 8) };
 }
@@ -79,6 +83,7 @@ export function stateTableOf({ log, counts }: Distribution): StateTable {
       while (state >= rareFrom);
     }
   }
+  // The states of a symbol are ranked in their order, starting at the symbol's count.
   const [bits, bases, ranks] = [new Uint8Array(size), new Uint16Array(size), counts.map(Math.abs)];
   for (let at = 0; at < size; at++) {
     const rank = ranks[symbols[at]!]!++;
