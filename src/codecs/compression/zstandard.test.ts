@@ -63,7 +63,7 @@ test.each([-5, 1, 3, 9, 17])('the frames of level %i are read', (level) => {
     expect(decoded(compressed(sample, level)).equals(sample)).toBe(true);
 });
 
-test('a damaged frame is refused, or read as the reference decoder reads it', () => {
+test('a damaged frame that this and the reference decoder both accept has the same content', () => {
   const attempt = (decode: () => Buffer) => {
     try {
       return decode().toString('hex');
@@ -71,9 +71,13 @@ test('a damaged frame is refused, or read as the reference decoder reads it', ()
       return undefined;
     }
   };
+  let compared = 0;
   for (const bytes of damagedCopies(compressed(sampleOf(100), 3))) {
     const own = attempt(() => decoded(bytes));
     const reference = attempt(() => zlib.zstdDecompressSync(bytes));
-    if (own && reference) expect(own, bytes.toString('hex')).toBe(reference);
+    if (!own || !reference) continue;
+    expect(own, bytes.toString('hex')).toBe(reference);
+    compared++;
   }
+  expect(compared).toBeGreaterThan(0);
 });
