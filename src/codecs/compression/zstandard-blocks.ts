@@ -4,8 +4,10 @@
  * busy for ever. It also misreads some very large offsets. Other damage is left to fzstd and to the
  * frame's checksum.
  *
- *   block       literals │ number of sequences │ three tables │ bits, which are read backwards
- *   sequence    take some literals, and then copy a match of some length from an earlier offset
+ * A block has literals, which are bytes to output as they are, and sequences. Each sequence outputs
+ * the next few literals, and then a match, which is a copy of earlier output. The layout is:
+ *
+ *   literals │ number of sequences │ three tables │ the sequences, as bits that are read backwards
  */
 import {
   bitsAt,
@@ -18,7 +20,10 @@ import {
 
 const [RAW_LITERALS, REPEATED_LITERAL, HUFFMAN_LITERALS] = [0, 1, 2];
 const [PREDEFINED_TABLE, SINGLE_SYMBOL, DESCRIBED_TABLE] = [0, 1, 2];
-/** If a Huffman table starts with a byte below this, its weights are coded with a state table. */
+/**
+ * A Huffman table lists the lengths of its codes, which the format calls weights. If its first byte
+ * is below this value, the weights are themselves compressed with a state table.
+ */
 const PLAIN_WEIGHTS_MIN = 128;
 
 const times = (count: number, value: number) => new Array<number>(count).fill(value);
@@ -120,7 +125,7 @@ export class BlockChecker {
   }
 }
 
-/** Returns the number of literals, and the first byte after them. */
+/** Returns the decoded size of the literals, and the position in the block at which they end. */
 function checkLiterals(block: Uint8Array): { readonly bytes: number; readonly end: number } {
   const [type, format] = [bitsAt(block, 0, 2), bitsAt(block, 2, 2)];
   // A size has up to 20 bits, which takes two reads.
@@ -135,7 +140,7 @@ function checkLiterals(block: Uint8Array): { readonly bytes: number; readonly en
   const header = (4 + 2 * width) / 8;
   if (type === HUFFMAN_LITERALS && block[header]! < PLAIN_WEIGHTS_MIN) {
     // Weights are decoded until their bits run out. If one symbol has all states, decoding it
-    // takes no bits, so that would never happen.
+    // takes no bits, so fzstd would loop for ever.
     const { log, counts } = readDistribution(block, header + 1, { logMax: 6, symbolsMax: 256 });
     if (counts.includes(1 << log)) throw damaged();
   }
@@ -152,7 +157,7 @@ function sequenceCount(block: Uint8Array, at: number) {
 /** Adds up the lengths of the sequences. Throws unless they take exactly the bits of the stream. */
 function sumSequences(stream: Uint8Array, count: number, tables: readonly StateTable[]) {
   const [literals, offsets, matches] = tables as [StateTable, StateTable, StateTable];
-  // The highest set bit marks the end of the stream.
+  // Reading goes backwards, and starts below the highest set bit of the last byte.
   const last = stream.at(-1);
   if (!last) throw damaged();
   let bit = (stream.length - 1) * 8 + highestBit(last);
@@ -182,7 +187,10 @@ function sumSequences(stream: Uint8Array, count: number, tables: readonly StateT
   return { literalBytes, matchBytes };
 }
 
-/** Throws if an offset has set bits in its fifth byte, because fzstd reads only four. */
+/**
+ * Throws if fzstd would misread an offset. It reads four bytes of the stream, but a long offset
+ * that starts in the middle of a byte can have set bits in a fifth.
+ */
 function checkOffset(stream: Uint8Array, bit: number, width: number): void {
   const lost = (bit & 7) + width - 32;
   if (bit < 0 || lost <= 0 || bitsAt(stream, bit + width - lost, lost) === 0) return;

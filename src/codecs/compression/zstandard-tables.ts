@@ -6,7 +6,7 @@
 export interface Distribution {
   /** The table has 2 ** log states. */
   readonly log: number;
-  /** The states of each symbol. A rare symbol has -1, which stands for one state at the end. */
+  /** How many states each symbol has. With -1 it has one, which is at the end of the table. */
   readonly counts: readonly number[];
 }
 
@@ -25,7 +25,7 @@ export function damaged(options?: ErrorOptions): Error {
   return new Error('the Zstandard data is damaged', options);
 }
 
-/** Returns up to 16 bits from this bit on. Those outside the bytes are zeros. */
+/** Returns up to 16 bits from this bit on. Bits outside the array are read as zeros. */
 export function bitsAt(bytes: Uint8Array, bit: number, count: number): number {
   const at = bit >> 3;
   const word = bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16);
@@ -51,15 +51,16 @@ export function readDistribution(
   if (log > limits.logMax) throw damaged();
   const counts: number[] = [];
   for (let left = 1 << log; left > 0;) {
-    // The count plus one is stored. The `spare` smallest values take `width` bits, and the others
-    // one bit more, which is just enough to reach `left + 1`.
+    // The stored value is the count plus one, so it is at most `left + 1`. With `width + 1` bits,
+    // `spare` codes would be unused. The format therefore saves a bit on that many small values.
     const width = highestBit(left + 1);
     const spare = (2 << width) - 1 - (left + 1);
     const low = take(width);
     const count = low - 1 + (low >= spare && take(1) === 1 ? (1 << width) - spare : 0);
     counts.push(count);
     left -= Math.abs(count);
-    // Groups of two bits tell how many more symbols do not occur.
+    // A count of zero is followed by two bits with the number of further zeros. If that number is
+    // 3, another two bits follow.
     for (let zeros = count === 0 ? 3 : 0; zeros === 3 && counts.length <= limits.symbolsMax;) {
       zeros = take(2);
       for (let each = 0; each < zeros; each++) counts.push(0);
@@ -83,7 +84,8 @@ export function stateTableOf({ log, counts }: Distribution): StateTable {
       while (state >= rareFrom);
     }
   }
-  // The states of a symbol are ranked in their order, starting at the symbol's count.
+  // The states of a symbol get the ranks count, count + 1 and so on. The rank of a state
+  // determines how many bits it reads, and its base.
   const [bits, bases, ranks] = [new Uint8Array(size), new Uint16Array(size), counts.map(Math.abs)];
   for (let at = 0; at < size; at++) {
     const rank = ranks[symbols[at]!]!++;

@@ -75,7 +75,7 @@ test('a late record that has lost by its version does not come back instead of t
   await clocked.write('outdated', stored);
   await pass('1h');
   await clocked.write('outdated', [record(85, 1)]);
-  // The oldest row becomes overdue, and the second one expires while its rival is still in memory.
+  // The oldest row becomes overdue, and the second one expires while the late record is in memory.
   await pass('20d');
   await keep('outdated', '200d');
   const versions = 'SELECT DISTINCT measure_value::double FROM labs.outdated';
