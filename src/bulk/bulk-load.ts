@@ -93,7 +93,8 @@ export class BulkLoad {
       ...options,
       batchSeries,
       files: deps.files,
-      mayReorder: tableNow()?.schema.kind.keepsEqualRows !== true,
+      schemaOf: () => tableNow()?.schema,
+      mayDelay: true,
       checkpoint: () => signal.throwIfAborted(),
     });
   }

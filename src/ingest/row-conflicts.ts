@@ -22,13 +22,13 @@
 import { hash32 } from '../base/bytes/hash.ts';
 import { larger } from '../base/numbers/arithmetic.ts';
 import { SLOT_DIMENSION } from '../base/rows/names.ts';
-import { fitToKey, type TableSchema } from '../catalog/api.ts';
+import type { TableSchema } from '../catalog/api.ts';
 import { hasEarlierAttempts } from '../host/network/sent-again.ts';
 import { packStrings } from './batch/packed-strings.ts';
 import { RecordBatch } from './batch/record-batch.ts';
 import { Series, SeriesForm } from './batch/series.ts';
+import { storedSeries } from './batch/stored-series.ts';
 import type { RecordOutcome } from './record-outcomes.ts';
-import { MULTI } from './value-type.ts';
 
 type Store = (batch: RecordBatch) => Promise<readonly RecordOutcome[]>;
 
@@ -142,7 +142,7 @@ export class ConflictingWrite {
     const [{ position }, { places }] = [batch, batch.settings];
     const pending: PendingRow[] = [];
     for (let row = 0; row < batch.records; row++) {
-      const series = this.#storedSeries(row);
+      const series = storedSeries(batch, row, this.#schema);
       if (typeof series === 'string') this.#outcomes[row] = { kind: 'rejected', reason: series };
       else if (kind.keepsEqualRows || (appendsKeyless && series.bytes === 0))
         pending.push({
@@ -153,15 +153,6 @@ export class ConflictingWrite {
       else pending.push({ row, series, id: undefined });
     }
     return pending;
-  }
-
-  /** Returns the series under which a record is stored, or the reason why it cannot be. */
-  #storedSeries(row: number): Series | string {
-    const { series, shapes, settings } = this.#batch;
-    const record = { isMulti: shapes[row]!.type === MULTI, mayRename: !settings.isInsert };
-    const fitted = fitToKey(series[row]!, this.#schema, record);
-    if (typeof fitted !== 'object') return fitted ?? series[row]!;
-    return Series.of(fitted.measureName, fitted.names, fitted.values);
   }
 
   #copy(pending: readonly PendingRow[], attempt: number): RecordBatch {

@@ -59,6 +59,8 @@ class TableWriter {
       table: this.#table,
       version: BigInt(version),
       settings: { load: insert, isInsert: insert !== '' },
+      schemaOf: (table) =>
+        this.#database.world.catalog.own.findTable({ database: 'iot', table })?.schema,
       write: async (batch) => {
         const outcome = await this.#database.world.ingest.write(batch, ACCOUNT);
         if (outcome.kind !== 'ingested') throw new Error(outcome.rejected[0]?.reason);

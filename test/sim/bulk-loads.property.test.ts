@@ -84,7 +84,10 @@ function fleet(random: Random, nowNanos: bigint): SimRecord[] {
   return [...keys.keys()].sort((a, b) => keys[a]! - keys[b]!).map((at) => records[at]!);
 }
 
-test.each(runs)(
+/** With this seed, a batch on the write path waits while a later one has a row of the same key. */
+const OVERTAKING = { seed: 76_833_213, kind: 'partitioned' } as const;
+
+test.each([...runs, OVERTAKING])(
   'both paths agree on a table that is $kind (seed $seed)',
   async ({ seed, kind }) => {
     const sides = [await openSide(seed, kind, 8), await openSide(seed, kind, Infinity)] as const;

@@ -29,7 +29,7 @@ import type { WriteReport } from './write-report.ts';
 export interface BatchTarget {
   readonly caller: Caller;
   readonly ingest: Ingest;
-  readonly catalog: Pick<AccountCatalog, 'accountId'>;
+  readonly catalog: Pick<AccountCatalog, 'accountId' | 'findTable'>;
   readonly tables: TableMaker;
   readonly queue: WriteQueue;
   /** Returns a signal that is aborted when the client disconnects. */
@@ -46,7 +46,7 @@ export interface BodyReader {
   read(bytes: number): boolean;
 }
 
-export interface WrittenRequest extends Omit<BatchWriterOptions, 'write'> {
+export interface WrittenRequest extends Omit<BatchWriterOptions, 'write' | 'schemaOf'> {
   /** The size of its body. */
   readonly bytes: number;
   readonly creates: Creates;
@@ -67,6 +67,7 @@ export async function writeBody<Reader extends BodyReader>(
     table,
     version,
     settings: { ...request.settings, isSentAgain, fencingTokens, origin, isKnownOrigin },
+    schemaOf: (name) => target.catalog.findTable({ database, table: name })?.schema,
     write: (batch) => writeBatch(batch, request, target),
   });
   const reader = readerOf(writer);

@@ -9,6 +9,7 @@ import { REFERENCE_HINT, withDatabase } from '../../../test/differential/databas
 import { scaled } from '../../../test/harness/scale.ts';
 import { START_MS } from '../../../test/support/components/new-catalog.ts';
 import { expectSameRows } from '../../../test/support/sql/random-statements.ts';
+import { BATCH_RECORDS_MAX } from '../../base/limits/write.ts';
 
 type Fields = Readonly<Record<string, string>>;
 
@@ -55,10 +56,18 @@ const line: fc.Arbitrary<Line> = fc.record({
   fields,
 });
 const request = fc.array(line, { minLength: 1, maxLength: 12 });
+/** So many other points that the lines before and after them are in different batches. */
+const PADDING: Line[] = Array.from({ length: BATCH_RECORDS_MAX }, (_, at) => {
+  return { host: `p${at % 50}`, second: Math.floor(at / 50), fields: { d: '1.5' } };
+});
+const longRequest = fc
+  .tuple(request, request)
+  .map(([head, tail]) => [...head, ...PADDING, ...tail]);
 const step = fc.oneof(
-  { weight: 4, arbitrary: request },
-  { weight: 1, arbitrary: fc.constant('roll' as const) },
-  { weight: 1, arbitrary: fc.constant('seal' as const) },
+  { weight: 1, arbitrary: longRequest },
+  { weight: 8, arbitrary: request },
+  { weight: 2, arbitrary: fc.constant('roll' as const) },
+  { weight: 2, arbitrary: fc.constant('seal' as const) },
 );
 
 function textOf({ host, second, fields: own }: Line): string {

@@ -3,7 +3,7 @@
  * WAL covers them. Protocols, imports, batch loads, INSERT and scheduled queries all write this
  * way.
  *
- *   an open batch for each table ──► full ──► in flight, in order ──► written
+ *   an open batch for each table ──► full ──► in flight (batch-order.ts) ──► written
  *
  * A producer fills `batch` and calls add(). It has to wait for capacity when the writer is busy.
  */
@@ -14,11 +14,12 @@ import {
   BYTES_IN_FLIGHT_MAX,
 } from '../../base/limits/write.ts';
 import { fromBigInt } from '../../base/numbers/int64.ts';
+import { BatchOrder, type BatchOrderOptions } from './batch-order.ts';
 import type { MeasureShape } from './measure-shape.ts';
 import { RecordBatch, type WriteSettings } from './record-batch.ts';
 import type { Series } from './series.ts';
 
-export interface BatchWriterOptions {
+export interface BatchWriterOptions extends BatchOrderOptions {
   readonly database: string;
   /** Undefined if the producer selects a table for its records. */
   readonly table: string | undefined;
@@ -36,6 +37,7 @@ export class BatchWriter {
   sent = 0;
   readonly #options: BatchWriterOptions;
   readonly #version: { readonly lo: number; readonly hi: number };
+  readonly #order: BatchOrder;
   readonly #open = new Map<string, RecordBatch>();
   readonly #inFlight = new Set<Promise<void>>();
   #bytesInFlight = 0;
@@ -47,6 +49,7 @@ export class BatchWriter {
     this.settings = { ...options.settings };
     this.#options = options;
     this.#version = fromBigInt(options.version);
+    this.#order = new BatchOrder(options);
     this.#table = options.table ?? '';
   }
 
@@ -122,16 +125,23 @@ export class BatchWriter {
     Object.assign(batch.settings, this.settings);
     this.sent++;
     this.#bytesInFlight += batch.bytes;
-    const writing = this.#options
-      .write(batch)
-      .catch((error: unknown) => {
-        this.#failure ??= { error };
-      })
+    const writing = this.#order
+      .run(batch, () => this.#write(batch))
       .then(() => {
         this.#inFlight.delete(writing);
         this.#bytesInFlight -= batch.bytes;
         batch.release();
       });
     this.#inFlight.add(writing);
+  }
+
+  async #write(batch: RecordBatch): Promise<void> {
+    // Its rows could take the keys of the failed batch, which would then lose when it is repeated.
+    if (this.#failure !== undefined) return;
+    try {
+      await this.#options.write(batch);
+    } catch (error) {
+      this.#failure ??= { error };
+    }
   }
 }

@@ -25,6 +25,19 @@ export function unpackStrings(packed: string): readonly string[] {
     .map((text) => (NOT_ASCII.test(text) ? Buffer.from(text, 'latin1').toString() : text));
 }
 
+/** Returns a 32-bit hash of the strings that does not depend on their order. */
+export function hashInAnyOrder(packed: string): number {
+  let [sum, hash] = [0, 0];
+  for (let at = 0; at < packed.length; at++) {
+    const byte = packed.charCodeAt(at);
+    hash = Math.imul(hash ^ (hash >>> 15) ^ byte, 0x2c1b3c6d);
+    if (byte !== END) continue;
+    sum = (sum + (hash ^ (hash >>> 16))) | 0;
+    hash = 0;
+  }
+  return sum;
+}
+
 const UNPACKED = new TextList();
 
 /** The result is valid until the next call. */

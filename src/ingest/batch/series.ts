@@ -6,15 +6,16 @@
  *     Series       dimension values, packed           its coordinate, and its id in a generation
  */
 import type { GenerationId } from '../../base/brand.ts';
+import { hash32 } from '../../base/bytes/hash.ts';
 import type { CacheAccount } from '../../base/collections/cache-budget.ts';
 import { SLOT_DIMENSION } from '../../base/rows/names.ts';
 import { dimensionNameError, measureNameError, type Rules, utf8Length } from '../../catalog/api.ts';
 import { seriesCaches } from '../../host/memory/series-cache-limits.ts';
 import type { SeriesHasher } from '../../memory/api.ts';
-import { packStrings, unpackStrings } from './packed-strings.ts';
+import { hashInAnyOrder, packStrings, unpackStrings } from './packed-strings.ts';
 
 /** Heap memory apart from text: of a series, of a form or what a table knows of it, and of a name. */
-const SERIES_BYTES = 120;
+const SERIES_BYTES = 128;
 const FORM_BYTES = 350;
 const NAME_BYTES = 70;
 
@@ -27,6 +28,7 @@ export class SeriesForm {
   /** The measure name and then the dimension names, packed. */
   readonly key: string;
   readonly measureName: string;
+  readonly measureHash: number;
   readonly names: readonly string[];
   /** The size of the dimension names in UTF-8. */
   readonly nameBytes: number;
@@ -50,6 +52,7 @@ export class SeriesForm {
     const [measureName = '', ...names] = unpackStrings(key);
     this.key = key;
     this.measureName = measureName;
+    this.measureHash = hash32(measureName) | 0;
     this.names = names;
     this.nameBytes = key.length - utf8Length(measureName) - names.length - 1;
     this.hasSlot = names.includes(SLOT_DIMENSION);
@@ -89,6 +92,7 @@ export class Series {
   id = 0;
   /** This belongs to OTLP (api/otlp/series-starts.ts). */
   recordedStart: number | undefined = undefined;
+  #hash = 0;
 
   static of(measureName: string, names: readonly string[], values: readonly string[]): Series {
     return new Series(SeriesForm.of(packStrings([measureName, ...names])), packStrings(values));
@@ -98,6 +102,15 @@ export class Series {
     this.form = form;
     this.packedValues = packedValues;
     this.bytes = form.nameBytes + packedValues.length - form.names.length;
+  }
+
+  /**
+   * A hash that is equal for all spellings of a series. It leaves out the names of the dimensions,
+   * because a renamed one is also accepted under its former name.
+   */
+  get hash(): number {
+    this.#hash ||= this.form.measureHash ^ hashInAnyOrder(this.packedValues);
+    return this.#hash;
   }
 
   /** Decodes the dimensions, in the order in which they were received. */

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { ServiceError } from '../../base/errors.ts';
 import { BATCH_RECORDS_MAX } from '../../base/limits/write.ts';
+import { TableSchema } from '../../catalog/api.ts';
 import { Backoff } from '../../host/backoff.ts';
 import { nextTurn } from '../../host/timers.ts';
 import { MeasureShape } from '../batch/measure-shape.ts';
@@ -8,41 +9,45 @@ import { Series } from '../batch/series.ts';
 import { loadWriter } from './load-writer.ts';
 
 test.each([
-  [false, [0, 1, 2]],
-  [true, [1, 2, 0]],
-])('other batches overtake one that is retried only if they may: %s', async (mayReorder, order) => {
-  const stored: number[] = [];
-  let hasFailed = false;
-  const writer = loadWriter({
-    database: 'iot',
-    table: 'events',
-    accountId: '',
-    version: 1n,
-    mayReorder,
-    ingest: {
-      async write({ position }) {
-        if (!hasFailed) {
-          hasFailed = true;
-          throw new ServiceError('ThrottlingException', 'The memory store is full.');
-        }
-        stored.push(position[0]!);
-        return { kind: 'ingested', memoryStore: 0, magneticStore: 0, repeated: 0 };
+  ['append-only', { isAppendOnly: true }, [0, 1, 2]],
+  ['plain', {}, [1, 0, 2]],
+])(
+  'a batch that is retried is overtaken only where that changes nothing: %s',
+  async (_, traits, order) => {
+    const stored: number[] = [];
+    let hasFailed = false;
+    const writer = loadWriter({
+      database: 'iot',
+      table: 'events',
+      accountId: '',
+      version: 1n,
+      schemaOf: () => TableSchema.empty.withTraits(traits),
+      mayDelay: true,
+      ingest: {
+        async write({ position }) {
+          if (!hasFailed) {
+            hasFailed = true;
+            throw new ServiceError('ThrottlingException', 'The memory store is full.');
+          }
+          stored.push(position[0]!);
+          return { kind: 'ingested', memoryStore: 0, magneticStore: 0, repeated: 0 };
+        },
       },
-    },
-    backoff: { wait: () => nextTurn(), reset() {} },
-    excessBytes: () => 0,
-    onStored() {},
-    onRefused() {},
-  });
-  for (const [position, host] of ['a', 'a', 'b'].entries()) {
-    for (let row = 0; row < BATCH_RECORDS_MAX; row++) {
-      writer.batch.time.i64[row] = BigInt(row);
-      writer.add(Series.of('m', ['host'], [host]), new MeasureShape([], []), position);
+      backoff: { wait: () => nextTurn(), reset() {} },
+      excessBytes: () => 0,
+      onStored() {},
+      onRefused() {},
+    });
+    for (const [position, host] of ['a', 'b', 'a'].entries()) {
+      for (let row = 0; row < BATCH_RECORDS_MAX; row++) {
+        writer.batch.time.i64[row] = BigInt(row);
+        writer.add(Series.of('m', ['host'], [host]), new MeasureShape([], []), position);
+      }
     }
-  }
-  await writer.settled();
-  expect(stored).toEqual(order);
-});
+    await writer.settled();
+    expect(stored).toEqual(order);
+  },
+);
 
 /** Writes one row. The memory store has the excess that `excessAt` returns for each second. */
 function writeWhenDrained(excessAt: (second: number) => number): Promise<void> {
@@ -52,7 +57,7 @@ function writeWhenDrained(excessAt: (second: number) => number): Promise<void> {
     table: 'events',
     accountId: '',
     version: 1n,
-    mayReorder: true,
+    schemaOf: () => TableSchema.empty,
     ingest: {
       write: async () => ({ kind: 'ingested', memoryStore: 1, magneticStore: 0, repeated: 0 }),
     },

@@ -3,7 +3,6 @@
  * while the memory store is full. Clients have priority: a load leaves part of the memory to them.
  */
 
-import { SerialQueue } from '../../base/concurrency/serial-queue.ts';
 import { isTransient, ServiceError } from '../../base/errors.ts';
 import type { Backoff } from '../../host/backoff.ts';
 import type { BatchWriterOptions } from '../batch/batch-writer.ts';
@@ -18,10 +17,6 @@ export interface LoadWriterOptions extends Omit<BatchWriterOptions, 'write'> {
   readonly backoff: Pick<Backoff, 'wait' | 'reset'>;
   /** The bytes by which the memory store exceeds the share that loads may fill. */
   readonly excessBytes: () => number;
-  /**
-   * Whether batches of rows with keys may be written side by side, as in tables that do not append.
-   */
-  readonly mayReorder: boolean;
   /** Called per batch with the number of stored records, and how many of them were duplicates. */
   readonly onStored: (records: number, repeated: number) => void;
   readonly onRefused: (reason: string, lines: readonly [number, number]) => void;
@@ -29,16 +24,7 @@ export interface LoadWriterOptions extends Omit<BatchWriterOptions, 'write'> {
 
 export function loadWriter(options: LoadWriterOptions): BatchWriter {
   const settings = { ...options.settings, isReported: true };
-  // A batch that waits or is retried could be overtaken, which would change the order of arrival.
-  const appends = new SerialQueue();
-  return new BatchWriter({
-    ...options,
-    settings,
-    write: (batch) =>
-      options.mayReorder && !batch.hasKeyless
-        ? write(batch, options)
-        : appends.run(() => write(batch, options)),
-  });
+  return new BatchWriter({ ...options, settings, write: (batch) => write(batch, options) });
 }
 
 async function write(batch: RecordBatch, options: LoadWriterOptions): Promise<void> {

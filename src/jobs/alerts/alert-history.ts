@@ -100,7 +100,8 @@ export class AlertHistory {
         time: nanosOf(alert.changedMs),
       };
     });
-    return amendRows(this.#deps, { ...this.#name, table: ALERT_HISTORY }, records);
+    const catalog = this.#deps.catalog.forAccount(this.#name.accountId);
+    return amendRows({ ...this.#deps, catalog }, { ...this.#name, table: ALERT_HISTORY }, records);
   }
 
   async #rows(sql: string): Promise<readonly ResultRow[]> {

@@ -1,7 +1,7 @@
 /** What the files of this directory need from the server, and how they read and write tables. */
 import type { CreatorOf } from '../../base/caller.ts';
 import { validation } from '../../base/errors.ts';
-import type { Catalog, TableName } from '../../catalog/api.ts';
+import type { AccountCatalog, Catalog, TableName } from '../../catalog/api.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { AlertDestination } from '../../host/config/notification-config.ts';
 import type { Logger } from '../../host/logger.ts';
@@ -47,7 +47,7 @@ export interface DatabaseName {
  * write can therefore be repeated. Throws if a record is rejected, after storing the others.
  */
 export async function amendRows(
-  { ingest }: Pick<RuleDeps, 'ingest'>,
+  { ingest, catalog }: Pick<RuleDeps, 'ingest'> & { readonly catalog: AccountCatalog },
   { accountId, database, table }: DatabaseName & TableName,
   records: readonly TypedRecord[],
 ): Promise<void> {
@@ -57,6 +57,7 @@ export async function amendRows(
     table,
     version: 0n,
     settings: { dimensionsMax: SAMPLE_RULES.settings.dimensionsMax, isLoad: true },
+    schemaOf: () => catalog.findTable({ database, table })?.schema,
     async write(batch) {
       const outcome = await ingest.write(batch, accountId);
       if (outcome.kind === 'rejected') rejection ??= outcome.rejected[0]?.reason;

@@ -31,9 +31,11 @@ export interface LoadedRows {
 /** It must not be reused after a failure. */
 export class RequestWriter {
   readonly writer: BatchWriter;
+  #table: TableEntry;
   #loaded = nothing();
 
   constructor(ingest: Pick<Ingest, 'write'>, target: LoadTarget, load: string, version: bigint) {
+    this.#table = target.table;
     this.writer = loadWriter({
       ingest,
       accountId: target.accountId,
@@ -43,8 +45,7 @@ export class RequestWriter {
       version,
       settings: { load },
       excessBytes: () => 0,
-      // Its batches neither wait nor are retried, so they keep their order in any case.
-      mayReorder: true,
+      schemaOf: () => this.#table.schema,
       onStored: (records, repeated) => {
         this.#loaded.stored += records - repeated;
         this.#loaded.repeated += repeated;
@@ -69,9 +70,10 @@ export class RequestWriter {
 
   /** Resolves when all records that `addRecords` gives to the writer are stored or rejected. */
   async run(
-    { fencingTokens, origin, isKnownOrigin }: LoadTarget,
+    { table, fencingTokens, origin, isKnownOrigin }: LoadTarget,
     addRecords: () => Promise<void>,
   ): Promise<LoadedRows> {
+    this.#table = table;
     Object.assign(this.writer.settings, { fencingTokens, origin, isKnownOrigin });
     try {
       await addRecords();

@@ -147,10 +147,14 @@ class RunWork {
   }
 
   async #writeRows(to: Destination, appends: boolean): Promise<void> {
+    const catalog = this.#deps.catalog.forAccount(this.#context.accountId);
     const writer = new BatchWriter({
       ...this.#target(),
       version: BigInt(this.#triggerMs),
       settings: { rules: 'timestream', isLoad: this.#context.isHistory ?? false, ...to.settings },
+      schemaOf: () => catalog.findTable(this.#target())?.schema,
+      // A transaction records new measure names before it passes a batch on.
+      mayDelay: true,
       write: (batch) => this.#write(batch, to),
     });
     await this.#copyRows(writer, appends).finally(() => writer.close());

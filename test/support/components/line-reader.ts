@@ -5,6 +5,7 @@ import { WriteReport } from '../../../src/api/common/write-report.ts';
 import { LINE_RULES, LineMemory, LineReader } from '../../../src/api/influx/line-reader.ts';
 import { precisionOf } from '../../../src/api/influx/precision.ts';
 import { BODY_BYTES_PER_TURN } from '../../../src/base/limits/requests.ts';
+import { TableSchema } from '../../../src/catalog/api.ts';
 import { BatchWriter, type RecordBatch, typeName } from '../../../src/ingest/api.ts';
 
 export type ReadRecord = ReturnType<typeof recordsOf>[number];
@@ -35,6 +36,9 @@ class IdleWriter extends BatchWriter {
   }
 }
 
+/** The batches of an append-only table do not wait for each other either. */
+const schemaOf = () => TableSchema.empty.withTraits({ isAppendOnly: true });
+
 /** Returns the records of a body in the order of their positions. */
 export function readBody<Reader extends BodyReader>(
   readerOf: (writer: BatchWriter) => Reader,
@@ -45,7 +49,7 @@ export function readBody<Reader extends BodyReader>(
 ) {
   const records: ReadRecord[] = [];
   const write = async (batch: RecordBatch) => void records.push(...recordsOf(batch));
-  const writer = new IdleWriter({ database: 'db', table, version: 1n, write });
+  const writer = new IdleWriter({ database: 'db', table, version: 1n, schemaOf, write });
   const reader = readerOf(writer);
   let pauses = 0;
   while (reader.read(sliceBytes)) pauses++;
@@ -65,6 +69,7 @@ export async function writeLines(
     ...LINE_RULES,
     database: 'iot',
     table,
+    schemaOf: () => TableSchema.empty,
     write: async (batch) => void (await write(batch)),
   });
   const precision = precisionOf(new URLSearchParams('precision=ms'));

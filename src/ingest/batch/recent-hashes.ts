@@ -1,0 +1,42 @@
+/**
+ * Remembers the latest 32-bit hashes of a stream, and tells whether one occurs in a range of it.
+ *
+ * The hashes are in a ring buffer, where each links to the previous one with the same low bits.
+ * Positions count from the start of the stream, so nothing ever has to be removed.
+ */
+import { BATCH_RECORDS_MAX, BATCHES_IN_FLIGHT_MAX } from '../../base/limits/write.ts';
+
+/** A power of two, with room for the keys of all batches that two writers have in flight. */
+const CAPACITY = 2 ** Math.ceil(Math.log2(2 * BATCHES_IN_FLIGHT_MAX * BATCH_RECORDS_MAX));
+const MASK = CAPACITY - 1;
+const NONE = -1;
+/** A search gives up after this many links, so that many equal hashes cannot make it slow. */
+const LINKS_MAX = 64;
+
+export class RecentHashes {
+  /** The number of hashes that have been added, which is the position of the next one. */
+  position = 0;
+  readonly #hashes = new Int32Array(CAPACITY);
+  /** The position of the previous hash with the same low bits, for each of `#hashes`. */
+  readonly #previous = new Float64Array(CAPACITY);
+  /** The position of the latest hash, for each value of the low bits. */
+  readonly #latest = new Float64Array(CAPACITY).fill(NONE);
+
+  add(hash: number): void {
+    const at = this.position & MASK;
+    this.#hashes[at] = hash;
+    this.#previous[at] = this.#latest[hash & MASK]!;
+    this.#latest[hash & MASK] = this.position++;
+  }
+
+  /** Returns false only if the hash is at none of the positions from `since` to before `until`. */
+  mayHave(hash: number, since: number, until: number): boolean {
+    if (this.position - since > CAPACITY) return true;
+    let at = this.#latest[hash & MASK]!;
+    for (let links = 0; at >= since; links++) {
+      if (links === LINKS_MAX || (at < until && this.#hashes[at & MASK] === hash)) return true;
+      at = this.#previous[at & MASK]!;
+    }
+    return false;
+  }
+}
