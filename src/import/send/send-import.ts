@@ -115,8 +115,12 @@ async function sendRows(store: FileStore, source: BatchSource, options: SendOpti
         signal,
         onDone,
       });
-    if (!stream || !(await stream.open()))
-      return await writeBatches(batches, { ...options, onDone });
+    if (!stream || !(await stream.open())) {
+      // Of two rows with one key, the server keeps the one that arrives first. Sending in turn
+      // costs a small import little, except with Timestream, which takes 100 rows per request.
+      const connections = isLarge || streams === undefined ? options.connections : 1;
+      return await writeBatches(batches, { ...options, connections, onDone });
+    }
     try {
       return await stream.send(batches);
     } catch (error) {
