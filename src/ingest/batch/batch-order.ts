@@ -1,10 +1,15 @@
 /**
- * Makes the batches of one writer take effect as if they were written one after the other.
+ * Keeps the order of a writer's rows where it matters, although their batches are written at once.
  *
- * Batches that are written at once can overtake each other, because one may wait for a new column,
- * for a tile or for another member. That matters only if they have rows with the same key (series
- * and time), of which the first or the last has to win. Such a batch therefore waits until the
- * earlier ones of its table are stored. All others start at once, but never before an earlier one.
+ * Such batches can overtake each other, for example while one waits for a new column to be added.
+ * But of two rows with the same key (series and time), the order decides which one wins. So a batch
+ * waits until the earlier batches of its table are finished if
+ *
+ *   - it may have a key in common with one of them,
+ *   - the table does not exist yet, so that its key is unknown, or
+ *   - it has rows without a key, and the writer has set `mayDelay`.
+ *
+ * Any other batch starts as soon as the previous one of its table has started.
  */
 import { hash32 } from '../../base/bytes/hash.ts';
 import type { TableSchema } from '../../catalog/api.ts';
@@ -16,22 +21,23 @@ export interface BatchOrderOptions {
   /** Returns undefined if the table does not exist yet. */
   readonly schemaOf: (table: string) => TableSchema | undefined;
   /**
-   * Whether a batch may wait or be retried before ingest takes it. Appended rows get their order of
-   * arrival at that moment, so batches with such rows are then written one at a time.
+   * Whether a batch that has started may wait or be retried before it reaches Ingest.write(). That
+   * call records the order of rows without a key, such as those of an append-only table.
    */
   readonly mayDelay?: boolean;
 }
 
 interface UnfinishedBatch {
   readonly batch: RecordBatch;
-  /** The position of its first key in KEYS. Keys are added only when two batches overlap in time. */
+  /** The position of its first key in KEYS. A batch that is written alone adds no keys. */
   firstKey: number | undefined;
   /** Resolves when the batch may start. It is undefined if the batch has started. */
   turn: Promise<unknown> | undefined;
-  written: Promise<void>;
+  /** Resolves when the write has ended, whatever its outcome. */
+  finished: Promise<void> | undefined;
 }
 
-/** The hashes of the latest keys. All writers share it, so that a request allocates nothing. */
+/** The hashes of the latest keys. All writers share it, so that none has to allocate its own. */
 const KEYS = new RecentHashes();
 
 export class BatchOrder {
@@ -42,13 +48,18 @@ export class BatchOrder {
     this.#options = options;
   }
 
-  /** Calls `write` when it is the batch's turn, at once if possible. It must not reject. */
+  /** Calls `write`, which must not reject, when it is the batch's turn. That may be at once. */
   run(batch: RecordBatch, write: () => Promise<void>): Promise<void> {
     const earlier = this.#unfinished.filter((each) => each.batch.table === batch.table);
-    const own: UnfinishedBatch = { batch, firstKey: undefined, turn: undefined, written: DONE };
+    const own: UnfinishedBatch = {
+      batch,
+      firstKey: undefined,
+      turn: undefined,
+      finished: undefined,
+    };
     if (earlier.length > 0) {
       own.turn = this.#dependsOn(own, earlier)
-        ? Promise.all(earlier.map(({ written }) => written))
+        ? Promise.all(earlier.map(({ finished }) => finished))
         : earlier.at(-1)!.turn;
     }
     const start = async (): Promise<void> => {
@@ -57,8 +68,8 @@ export class BatchOrder {
       this.#unfinished = this.#unfinished.filter((each) => each !== own);
     };
     this.#unfinished = [...this.#unfinished, own];
-    own.written = own.turn?.then(start) ?? start();
-    return own.written;
+    own.finished = own.turn?.then(start) ?? start();
+    return own.finished;
   }
 
   #dependsOn(own: UnfinishedBatch, earlier: readonly UnfinishedBatch[]): boolean {
@@ -69,33 +80,34 @@ export class BatchOrder {
     if (mayDelay && own.batch.hasKeyless) return true;
     let since = KEYS.position;
     for (const each of earlier) {
-      if (each.firstKey === undefined) addKeys(each, schema, KEYS.position);
+      if (each.firstKey === undefined) addKeys(each, schema);
       since = Math.min(since, each.firstKey!);
     }
     return addKeys(own, schema, since);
   }
 }
 
-const DONE = Promise.resolve();
-
-/** Returns whether one of the keys may be among those of other batches from position `since` on. */
-function addKeys(entry: UnfinishedBatch, schema: TableSchema, since: number): boolean {
+/**
+ * Adds the batch's keys to KEYS. Returns whether one of them may be among those that other batches
+ * have added from position `since` on. By default, they are compared with none.
+ */
+function addKeys(entry: UnfinishedBatch, schema: TableSchema, since = KEYS.position): boolean {
   const { batch } = entry;
   const { storesRecordsAsGiven, fixedTime } = schema.kind;
   const { i32: times } = batch.time;
   const table = hash32(batch.table);
   const until = KEYS.position;
   entry.firstKey = until;
-  let isKnown = false;
+  let mayCollide = false;
   for (let row = 0; row < batch.records; row++) {
     const series = storesRecordsAsGiven ? batch.series[row]! : storedSeries(batch, row, schema);
     if (typeof series === 'string') continue;
     const time = fixedTime === undefined ? mix(times[2 * row]!, times[2 * row + 1]!) : 0;
     const key = mix(series.hash ^ table, time);
-    isKnown ||= KEYS.mayHave(key, since, until);
+    mayCollide ||= KEYS.mayHave(key, since, until);
     KEYS.add(key);
   }
-  return isKnown;
+  return mayCollide;
 }
 
 function mix(a: number, b: number): number {

@@ -1,16 +1,16 @@
 /**
- * Remembers the latest 32-bit hashes of a stream, and tells whether one occurs in a range of it.
+ * Remembers the latest signed 32-bit hashes of a stream, to rule out that one is in a range of it.
  *
  * The hashes are in a ring buffer, where each links to the previous one with the same low bits.
- * Positions count from the start of the stream, so nothing ever has to be removed.
+ * Positions count from the start of the stream, so a link shows whether its target is overwritten.
  */
 import { BATCH_RECORDS_MAX, BATCHES_IN_FLIGHT_MAX } from '../../base/limits/write.ts';
 
-/** A power of two, with room for the keys of all batches that two writers have in flight. */
+/** A power of two, with room for all keys that a busy writer has in flight, and as many others. */
 const CAPACITY = 2 ** Math.ceil(Math.log2(2 * BATCHES_IN_FLIGHT_MAX * BATCH_RECORDS_MAX));
 const MASK = CAPACITY - 1;
 const NONE = -1;
-/** A search gives up after this many links, so that many equal hashes cannot make it slow. */
+/** After this many links a search answers "maybe", so that equal hashes cannot make it slow. */
 const LINKS_MAX = 64;
 
 export class RecentHashes {

@@ -1,10 +1,13 @@
-/** Applies the declared key of a table (catalog/kinds/) to the series of a record. */
+/**
+ * Finds the series under which a record will be stored. It may differ from the given one if the
+ * table has a primary key or typed dimensions, or is a lookup table (catalog/kinds/).
+ */
 import { fitToKey, type TableSchema } from '../../catalog/api.ts';
 import { MULTI } from '../value-type.ts';
 import type { RecordBatch } from './record-batch.ts';
 import { Series } from './series.ts';
 
-/** Returns the series under which a record is stored, or the reason why it cannot be. */
+/** Returns a string with the reason if the record does not fit the table. */
 export function storedSeries(
   { series, shapes, settings }: RecordBatch,
   row: number,
