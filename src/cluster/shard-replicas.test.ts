@@ -1,5 +1,6 @@
 /** Tests how a member follows logs. placement.test.ts tests which logs it follows. */
 import { afterEach, expect, it, vi } from 'vitest';
+import { CountedLogs } from '../../test/support/components/counted-logs.ts';
 import { InProcessBus } from '../../test/support/components/in-process-bus.ts';
 import {
   ALL_TIME,
@@ -16,7 +17,7 @@ import type { LogIndex } from '../base/brand.ts';
 import { systemClock } from '../host/clock.ts';
 import { systemTimers } from '../host/timers.ts';
 import { createMemoryStore, type MemoryStore } from '../memory/api.ts';
-import { InMemoryLogs, LogDiverged, type LogFollower } from '../substrate/wal/api.ts';
+import { LogDiverged, type LogFollower } from '../substrate/wal/api.ts';
 import { Members } from './members.ts';
 import { ShardReplicas } from './shard-replicas.ts';
 
@@ -31,13 +32,18 @@ function newStore(): MemoryStore {
   return store;
 }
 
-/** Logs whose first follower finds out at the end that it has read wrong entries. */
-class LogsWithLapse extends InMemoryLogs {
-  followed = 0;
+/** Logs whose first follower fails after some entries. */
+class LogsWithLapse extends CountedLogs {
+  readonly #error: Error;
+
+  constructor(error: Error) {
+    super();
+    this.#error = error;
+  }
 
   override async follow(name: string): Promise<LogFollower> {
     const follower = await super.follow(name);
-    this.followed += 1;
+    const error = this.#error;
     if (this.followed > 1) return follower;
     return {
       bounds: () => follower.bounds(),
@@ -46,15 +52,18 @@ class LogsWithLapse extends InMemoryLogs {
       async *entries(from: LogIndex) {
         for await (const entry of follower.entries(from)) {
           yield entry;
-          if (entry.index === 2) throw new LogDiverged('another batch');
+          if (entry.index === 2) throw error;
         }
       },
     };
   }
 }
 
-it('reads all rows again when some of them were not those of the log', async () => {
-  const logs = new LogsWithLapse();
+it.each([
+  ['has read wrong entries', new LogDiverged('another batch')],
+  ['fails', new Error('no response')],
+])('gets all rows from a new follower if the first one %s, and closes that', async (_, error) => {
+  const logs = new LogsWithLapse(error);
   const [owner, memory] = [newStore(), newStore()];
   await owner.own(SHARD, await logs.open('shard-0', { writer: 'owner' }));
   for (let time = 0; time < 5; time++) {
@@ -83,4 +92,5 @@ it('reads all rows again when some of them were not those of the log', async () 
     readRows(store.slabs, store.snapshot(TILE, ALL_TIME).descriptor).map(rowText);
   expect(rowsOf(memory)).toEqual(rowsOf(owner));
   expect(logger.warn).toHaveBeenCalledOnce();
+  expect(logs.unclosed).toBe(1);
 });

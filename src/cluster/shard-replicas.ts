@@ -180,9 +180,13 @@ export class ShardReplicas {
       try {
         // There is nothing to follow while this member owns the shard.
         if (!memory.isOwned(shard)) {
-          replica.follower = await logs.follow(logName(shard));
-          if (!signal.aborted) await memory.replicate(shard, replica.follower);
-          await replica.follower.close();
+          const follower = await logs.follow(logName(shard));
+          replica.follower = follower;
+          try {
+            if (!signal.aborted) await memory.replicate(shard, follower);
+          } finally {
+            await follower.close();
+          }
         }
       } catch (error) {
         if (error instanceof LogClosed) continue;

@@ -95,8 +95,10 @@ export class Archiver {
       await this.#session.archive({ isLast });
     } catch (error) {
       index.onArchivingEnded?.({ isComplete: false });
-      metrics.failures.inc();
       this.#session.disconnect();
+      // A round that has outlived stop() fails because its logs are closed.
+      if (this.#isStopped) return error;
+      metrics.failures.inc();
       // If this fails as well, the next round meets the first error again.
       await this.#handle(error).catch(() => {});
       return error;

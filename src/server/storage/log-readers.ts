@@ -3,7 +3,12 @@
  * later entries reveal that a server has given it wrong ones.
  */
 import type { LogIndex } from '../../base/brand.ts';
-import type { FollowedLogs, LogEntry, LogFollower } from '../../substrate/wal/api.ts';
+import {
+  type FollowedLogs,
+  LogClosed,
+  type LogEntry,
+  type LogFollower,
+} from '../../substrate/wal/api.ts';
 
 interface LogReader {
   readonly follower: LogFollower;
@@ -14,6 +19,7 @@ interface LogReader {
 export class LogReaders {
   readonly #logs: Pick<FollowedLogs, 'follow'>;
   readonly #readers = new Map<string, LogReader>();
+  #isClosed = false;
 
   constructor(logs: Pick<FollowedLogs, 'follow'>) {
     this.#logs = logs;
@@ -33,21 +39,29 @@ export class LogReaders {
     }
   }
 
+  /** A read that begins later throws LogClosed. */
   async close(): Promise<void> {
+    this.#isClosed = true;
     for (const log of [...this.#readers.keys()]) await this.#end(log);
   }
 
   async #readerAt(log: string, from: LogIndex): Promise<LogReader> {
     const open = this.#readers.get(log);
     if (open?.next === from) return open;
-    await this.#end(log);
     const follower = await this.#logs.follow(log);
+    if (this.#isClosed) {
+      await follower.close();
+      throw new LogClosed(`the reader of ${log} is closed`);
+    }
     const reader = {
       follower,
       entries: follower.entries(from)[Symbol.asyncIterator](),
       next: from,
     };
+    // This looks again, because another read may have opened a reader meanwhile.
+    const replaced = this.#readers.get(log);
     this.#readers.set(log, reader);
+    await replaced?.follower.close();
     return reader;
   }
 
