@@ -6,7 +6,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, expect, it } from 'vitest';
+import { afterEach, expect, it, vi } from 'vitest';
 import { scaled } from '../../../test/harness/scale.ts';
 import { shareCatalog } from '../../../test/support/components/new-catalog.ts';
 import { seededRandom } from '../../../test/support/seeded-random.ts';
@@ -15,10 +15,10 @@ import { assertDefined } from '../../base/assert.ts';
 import type { LogIndex } from '../../base/brand.ts';
 import { BACKUP_INTERVAL_MS, BACKUP_RESTORE_POINT_MS } from '../../base/limits/backup.ts';
 import { nodeDisk } from '../../host/files/node-disk.ts';
-import type { Timers } from '../../host/timers.ts';
+import { nextTurn, type Timers } from '../../host/timers.ts';
 import { guardOwnLog } from '../../substrate/metadata/api.ts';
 import { InMemoryObjects, ReadOnlyDirectoryObjects } from '../../substrate/objects/api.ts';
-import { InMemoryLogs, type Log, type LogEntry } from '../../substrate/wal/api.ts';
+import { InMemoryLogs, type Log, LogClosed, type LogEntry } from '../../substrate/wal/api.ts';
 import {
   Archiver,
   ClusterIndex,
@@ -36,6 +36,8 @@ const METADATA = 'metadata';
 const SHARDS = ['shard-0', 'shard-1', 'shard-2'];
 const STEPS = scaled(150, 50);
 const MINUTE = 60_000;
+/** The timers tell a delay by its length, so this differs from all others. */
+const STOP_MS = 1001;
 const random = seededRandom(testSeed);
 const root = mkdtempSync(join(tmpdir(), 'tessera-shared-'));
 const place = { kind: 'folder', directory: `${root}/target`, passphrase: undefined } as const;
@@ -115,10 +117,12 @@ class Cluster {
   startCopying() {
     let next: (() => void) | undefined;
     let look = (): void => {};
+    let giveUp = (): void => {};
     const timers: Timers = {
       after: (delayMs, callback) => {
         if (delayMs === BACKUP_INTERVAL_MS) next = callback;
         if (delayMs === BACKUP_RESTORE_POINT_MS) look = callback;
+        if (delayMs === STOP_MS) giveUp = callback;
         return () => {};
       },
       every: () => () => {},
@@ -174,7 +178,9 @@ class Cluster {
         round?.();
         await isIdle();
       },
-      stop: () => archiver.stop(1000),
+      stop: () => archiver.stop(STOP_MS),
+      giveUp: () => giveUp(),
+      error: () => archiver.status.error,
     };
   }
 }
@@ -249,4 +255,26 @@ it('loses nothing to a member whose next part another one has put and bundled', 
   await other.copy();
   const last = cluster.counts.at(-1)!;
   expect(await rowsAt(last.atMs)).toHaveLength(last.rows);
+});
+
+it("reports no failure of a round that has outlived its member's leadership", async () => {
+  const cluster = await Cluster.start();
+  const member = cluster.startCopying();
+  await member.copy();
+  await cluster.write();
+  member.look();
+  let fail: ((error: Error) => void) | undefined;
+  const next = () =>
+    new Promise<never>((_, reject) => {
+      fail = reject;
+    });
+  for (const log of cluster.logs.values())
+    vi.spyOn(log, 'read').mockReturnValue({ [Symbol.asyncIterator]: () => ({ next }) });
+  const stopping = member.stop();
+  await expect.poll(() => fail).toBeDefined();
+  member.giveUp();
+  expect(await stopping).toBe(false);
+  fail!(new LogClosed('the reader is closed'));
+  await nextTurn();
+  expect(member.error()).toBeUndefined();
 });
