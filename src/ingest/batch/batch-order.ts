@@ -1,12 +1,12 @@
 /**
- * Keeps the order of a writer's rows where it matters, although their batches are written at once.
+ * Keeps the order of a writer's rows where it matters, while its batches are written concurrently.
  *
  * Such batches can overtake each other, for example while one waits for a new column to be added.
  * But of two rows with the same key (series and time), the order decides which one wins. So a batch
  * waits until the earlier batches of its table are finished if
  *
  *   - it may have a key in common with one of them,
- *   - the table does not exist yet, so that its key is unknown, or
+ *   - the table does not exist yet, so that it is unknown which rows will have the same key, or
  *   - it has rows without a key, and the writer has set `mayDelay`.
  *
  * Any other batch starts as soon as the previous one of its table has started.
@@ -22,14 +22,15 @@ export interface BatchOrderOptions {
   readonly schemaOf: (table: string) => TableSchema | undefined;
   /**
    * Whether a batch that has started may wait or be retried before it reaches Ingest.write(). That
-   * call records the order of rows without a key, such as those of an append-only table.
+   * call numbers the rows without a key, such as those of an append-only table. Queries use these
+   * numbers to order rows of one time, so such batches have to reach it in their order.
    */
   readonly mayDelay?: boolean;
 }
 
 interface UnfinishedBatch {
   readonly batch: RecordBatch;
-  /** The position of its first key in KEYS. A batch that is written alone adds no keys. */
+  /** Where its keys begin in KEYS. They are added only once its table has two unfinished batches. */
   firstKey: number | undefined;
   /** Resolves when the batch may start. It is undefined if the batch has started. */
   turn: Promise<unknown> | undefined;
@@ -48,7 +49,7 @@ export class BatchOrder {
     this.#options = options;
   }
 
-  /** Calls `write`, which must not reject, when it is the batch's turn. That may be at once. */
+  /** Calls `write`, which must not reject, when it is the batch's turn. That may be immediately. */
   run(batch: RecordBatch, write: () => Promise<void>): Promise<void> {
     const earlier = this.#unfinished.filter((each) => each.batch.table === batch.table);
     const own: UnfinishedBatch = {
@@ -89,7 +90,7 @@ export class BatchOrder {
 
 /**
  * Adds the batch's keys to KEYS. Returns whether one of them may be among those that other batches
- * have added from position `since` on. By default, they are compared with none.
+ * have added from position `since` on. Without `since`, it only adds them.
  */
 function addKeys(entry: UnfinishedBatch, schema: TableSchema, since = KEYS.position): boolean {
   const { batch } = entry;

@@ -1,12 +1,13 @@
 /**
- * Remembers the latest signed 32-bit hashes of a stream, to rule out that one is in a range of it.
+ * Remembers the latest signed 32-bit hashes that were added, and numbers them by their position.
+ * Asked whether a hash is in a range of positions, it answers either "no" or "maybe".
  *
  * The hashes are in a ring buffer, where each links to the previous one with the same low bits.
- * Positions count from the start of the stream, so a link shows whether its target is overwritten.
+ * Positions never wrap around, so one that is more than CAPACITY behind has been overwritten.
  */
 import { BATCH_RECORDS_MAX, BATCHES_IN_FLIGHT_MAX } from '../../base/limits/write.ts';
 
-/** A power of two, with room for all keys that a busy writer has in flight, and as many others. */
+/** A power of two. Half of it holds the keys of one busy writer, and half is for other writers. */
 const CAPACITY = 2 ** Math.ceil(Math.log2(2 * BATCHES_IN_FLIGHT_MAX * BATCH_RECORDS_MAX));
 const MASK = CAPACITY - 1;
 const NONE = -1;

@@ -1,6 +1,7 @@
 /**
- * Finds the series under which a record will be stored. It may differ from the given one if the
- * table has a primary key or typed dimensions, or is a lookup table (catalog/kinds/).
+ * Finds the series under which a record will be stored, which may differ from the one in its batch.
+ * For example, a dimension of type bigint stores "07" as "7", and a table without a time column
+ * gives all its rows one measure name.
  */
 import { fitToKey, type TableSchema } from '../../catalog/api.ts';
 import { MULTI } from '../value-type.ts';
@@ -15,6 +16,7 @@ export function storedSeries(
 ): Series | string {
   const record = { isMulti: shapes[row]!.type === MULTI, mayRename: !settings.isInsert };
   const fitted = fitToKey(series[row]!, schema, record);
-  if (typeof fitted !== 'object') return fitted ?? series[row]!;
+  if (fitted === undefined) return series[row]!;
+  if (typeof fitted === 'string') return fitted;
   return Series.of(fitted.measureName, fitted.names, fitted.values);
 }
