@@ -91,9 +91,10 @@ class Cluster {
     return new Cluster(new Map(await Promise.all(SHARDS.map(open))), metadata);
   }
 
-  async write(): Promise<void> {
+  /** Lets some time pass, and appends rows to random logs. By default, there may be none. */
+  async write(rows = random.integer(4)): Promise<void> {
     this.nowMs += 1 + random.integer(20 * MINUTE);
-    for (let count = random.integer(4); count > 0; count--) {
+    for (let count = rows; count > 0; count--) {
       const log = assertDefined([...this.logs.values()][random.integer(this.logs.size)], 'a log');
       await log.append(Buffer.from(`${this.#rows++}`));
     }
@@ -261,7 +262,7 @@ it("reports no failure of a round that has outlived its member's leadership", as
   const cluster = await Cluster.start();
   const member = cluster.startCopying();
   await member.copy();
-  await cluster.write();
+  await cluster.write(1);
   member.look();
   let fail: ((error: Error) => void) | undefined;
   const next = () =>
