@@ -14,14 +14,12 @@ import { checkReleased } from './invariants.ts';
 import { SHAPES, type Shape } from './record-source.ts';
 import type { RowsStatement } from './sim-change.ts';
 import type { SimRecord } from './sim-record.ts';
-import type { TableModel } from './table-model.ts';
 import type { Ground, World } from './world.ts';
 
 /** The operations of the simulation, which also keep the model up to date. */
 export interface MemoryStepsDeps<Table> {
   world(): World;
   anyTable(): Table;
-  model(table: Table): TableModel;
   records(table: Table, shape: Shape | undefined): readonly SimRecord[];
   backfill(count: number): readonly SimRecord[];
   /** Resolves with false if the request was throttled. */
@@ -119,7 +117,7 @@ export class MemorySteps<Table extends string> {
 
   /** Writes, seals and deletes more rows than the smallest slice of a seal has. */
   async backfill(): Promise<void> {
-    const { random, clock } = this.#ground;
+    const { random } = this.#ground;
     const deps = this.#deps;
     await this.releasePressure();
     await deps.finishQueries();
@@ -143,7 +141,7 @@ export class MemorySteps<Table extends string> {
     const holds = ({ dimensions }: SimRecord) => dimensions['host'] === 'bulk0';
     await deps.changeRows(table, {
       sql: `DELETE FROM sim.${table} WHERE host = 'bulk0'`,
-      apply: () => deps.model(table).deleted(holds, BigInt(clock.nowMs()) * 1_000_000n),
+      change: { kind: 'delete', holds },
     });
     // These rows and their columns would slow down all later steps.
     await deps.recreate(table);

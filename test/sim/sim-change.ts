@@ -6,7 +6,7 @@ import { OWNER } from '../support/components/new-catalog.ts';
 import { prepareAtOnce } from '../support/sql/prepare-at-once.ts';
 import { isPositive, randomCondition } from './sim-query.ts';
 import type { SimRecord } from './sim-record.ts';
-import type { TableModel } from './table-model.ts';
+import type { RowChange } from './table-model.ts';
 import type { Ground, World } from './world.ts';
 
 /** Resolves with the number of rows. */
@@ -31,11 +31,8 @@ export async function changeBy(
 /** A statement that changes rows. */
 export interface RowsStatement {
   readonly sql: string;
-  /**
-   * Applies the same change to the model, and returns the row count. `found` has all rows of the
-   * table at that point, as strings.
-   */
-  readonly apply: (found: ReadonlySet<string>) => number;
+  /** The same change, for the model. */
+  readonly change: RowChange;
 }
 
 /** What an UPDATE adds to numbers. */
@@ -47,29 +44,21 @@ function withAdded(record: SimRecord): SimRecord {
 }
 
 /** A DELETE, UNDELETE or UPDATE, and what it does to the model. */
-export function randomChange(
-  random: Random,
-  table: string,
-  model: TableModel,
-  nowNanos: bigint,
-): RowsStatement {
+export function randomChange(random: Random, table: string, nowNanos: bigint): RowsStatement {
   const { sql, holds } = randomCondition(random, nowNanos);
   const kind = random.integer(4);
-  if (kind === 0) {
-    return {
-      sql: `UNDELETE FROM sim.${table} WHERE ${sql}`,
-      apply: (found) => model.undeleted(holds, nowNanos, found),
-    };
-  }
+  if (kind === 0)
+    return { sql: `UNDELETE FROM sim.${table} WHERE ${sql}`, change: { kind: 'undelete', holds } };
   if (kind === 1) {
     const value = 'measure_value::bigint';
     return {
       sql: `UPDATE sim.${table} SET ${value} = ${value} + ${ADDED} WHERE ${value} > 0 AND ${sql}`,
-      apply: () => model.updated((record) => isPositive(record) && holds(record), withAdded),
+      change: {
+        kind: 'update',
+        holds: (record) => isPositive(record) && holds(record),
+        update: withAdded,
+      },
     };
   }
-  return {
-    sql: `DELETE FROM sim.${table} WHERE ${sql}`,
-    apply: () => model.deleted(holds, nowNanos),
-  };
+  return { sql: `DELETE FROM sim.${table} WHERE ${sql}`, change: { kind: 'delete', holds } };
 }

@@ -4,7 +4,8 @@
  *   writes       one request; or many at once, concurrent with background work
  *   loads        a bulk load, alone or beside writes and background work
  *   maintenance  the scheduler runs until idle; a seal, cut, compaction or merge of a random tile
- *   changes      retention, magnetic writes, the clock, rows by statements, a re-created table
+ *   changes      retention, magnetic writes, the clock, a re-created table; rows by statements,
+ *                including expired ones
  *   memory       pressure that lasts some steps; seals that run out of memory (memory-steps.ts)
  *   exits        a restart; a kill during writes, a statement or a load, at a random point
  *
@@ -135,7 +136,6 @@ class Simulation {
         this.#records(table, { isDistinct: false, isNarrow: false, shape }),
       backfill: (count) => this.#source.backfill(this.#now, count),
       changeRows: (table, statement) => this.#changeRows(table, statement),
-      model: (table) => this.#model(table),
       settle: () => this.#settle(),
       recreate: (table) => this.#recreate(table),
       restart: () => this.#restart(),
@@ -165,6 +165,7 @@ class Simulation {
     const third = Math.ceil(this.#options.steps / 3);
     const pressure = 2 * third + this.#random.integer(Math.ceil(third / 2));
     return new Map<number, Step>([
+      [this.#options.steps, ['change expired rows', () => this.#changeExpiredRows()]],
       [1 + this.#random.integer(third), ['backfill', () => this.#memorySteps.backfill()]],
       [pressure, ['pressure', () => this.#memorySteps.applyPressure({ isSevere: true })]],
       [pressure + 1, ['kill', () => this.#kill()]],
@@ -414,14 +415,31 @@ class Simulation {
     };
   }
 
-  async #changeRules(): Promise<void> {
-    const table = this.#anyTable();
-    const model = this.#model(table);
-    const rules = this.#anyRules();
+  async #setRules(table: TableName, rules: TableRules): Promise<void> {
     await this.#world.catalog.own.updateTable({ database: 'sim', table, ...settingsOf(rules) });
-    model.rules = rules;
+    this.#model(table).rules = rules;
+    this.#model(table).passTime(this.#now);
+  }
+
+  async #changeRules(table = this.#anyTable(), rules = this.#anyRules()): Promise<void> {
+    const model = this.#model(table);
+    await this.#setRules(table, rules);
     await this.#settle();
-    model.takeBack(new Set(await this.#open_(everything(table).sql).rows()), this.#now);
+    const { sql, expected } = everything(table);
+    const found = await this.#open_(sql).rows();
+    model.takeBack(new Set(found), this.#now);
+    this.#compare(`with a new retention, ${sql}`, found, expected(model.rows));
+  }
+
+  /** Lets rows expire, runs statements while they are still stored, and shows them again. */
+  async #changeExpiredRows(): Promise<void> {
+    for (const table of TABLES) {
+      const { rules } = this.#model(table);
+      await this.#setRules(table, { ...rules, memoryHours: 1, magneticDays: 1 });
+      await this.#advance(60 * (1 + this.#random.integer(20)));
+      for (let count = 0; count < 4; count++) await this.#changeRows(table);
+      await this.#changeRules(table, { ...rules, magneticDays: rules.magneticDays + 1 });
+    }
   }
 
   async #create(table: TableName): Promise<void> {
@@ -461,15 +479,14 @@ class Simulation {
   /** Changes some rows, now and then while background work replaces their objects. */
   async #changeRows(table = this.#anyTable(), statement?: RowsStatement): Promise<void> {
     if (statement === undefined && !this.#isWritten(table)) return;
-    const { sql, apply } =
-      statement ?? randomChange(this.#random, table, this.#model(table), this.#now);
+    const { sql, change } = statement ?? randomChange(this.#random, table, this.#now);
     const work = this.#random.integer(2) === 0 ? this.#world.scheduler.settle() : undefined;
     if (this.#isUnderPressure) this.report.memory.mutationsUnderPressure++;
     const rows = await changeBy(this.#ground, this.#world, sql);
     await work;
     const { sql: all, expected } = everything(table);
     const found = await this.#open_(all).rows();
-    const changed = apply(new Set(found));
+    const changed = this.#model(table).changed(change, this.#now, new Set(found));
     if (rows !== changed) this.#fail(`${sql}: ${rows} rows, not ${changed}`);
     this.#compare(sql, found, expected(this.#model(table).rows));
   }
@@ -484,7 +501,7 @@ class Simulation {
     const world = this.#world;
     const points = CRASH_POINTS.filter((point) => /^(change|seal)/.test(point));
     world.dieAt(points[this.#random.integer(points.length)]);
-    const { sql, apply } = randomChange(this.#random, table, this.#model(table), this.#now);
+    const { sql, change } = randomChange(this.#random, table, this.#now);
     let state: 'open' | 'answered' | 'failed' = 'open';
     changeBy(this.#ground, world, sql).then(
       () => {
@@ -502,7 +519,8 @@ class Simulation {
     const { sql: all, expected } = everything(table);
     const found = await this.#open_(all).rows();
     const isUndone = (state as string) !== 'answered' && isSame(found, expected(model.rows));
-    if (!isUndone) apply(new Set(found));
+    if (isUndone) model.perhapsChanged(change, this.#now);
+    else model.changed(change, this.#now, new Set(found));
     this.#compare(`a killed ${sql}`, found, expected(model.rows));
   }
 

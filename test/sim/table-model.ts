@@ -7,7 +7,7 @@
  * generation received a row that was written while its tile changed; this determines whether the
  * version rule applies immediately or later. The second is rows that were once past the retention
  * period (`gone`). They are dropped eventually, so a longer retention may or may not bring them
- * back. They are never overwritten.
+ * back. They are never overwritten, but statements change them as long as they are stored.
  */
 import { isSameValue, keyOf, rowOf, rowText, type SimRecord } from './sim-record.ts';
 
@@ -18,6 +18,12 @@ const MINUTE = 60_000_000_000n;
 const DELETED_KEPT = 24n * HOUR;
 
 type Holds = (record: SimRecord) => boolean;
+
+/** What a statement does to the rows for which its condition holds. */
+export type RowChange = { readonly holds: Holds } & (
+  | { readonly kind: 'delete' | 'undelete' }
+  | { readonly kind: 'update'; readonly update: (record: SimRecord) => SimRecord }
+);
 
 export interface TableRules {
   readonly memoryHours: number;
@@ -50,7 +56,8 @@ type GenerationOf = (record: SimRecord) => number | undefined;
 export class TableModel {
   rules: TableRules;
   readonly #rows = new Map<string, Row>();
-  readonly #gone = new Map<string, SimRecord>();
+  /** For each key that has expired, the records of which a longer retention may show one. */
+  readonly #gone = new Map<string, readonly SimRecord[]>();
   /** For each key the rows that have been deleted, the latest first. */
   readonly #deleted = new Map<string, readonly DeletedRow[]>();
 
@@ -157,6 +164,7 @@ export class TableModel {
     const key = keyOf(record);
     const row = this.#rows.get(key);
     if (row === undefined) {
+      this.#gone.delete(key);
       const generations = new Map(typeof generation === 'number' ? [[generation, record]] : []);
       this.#rows.set(key, {
         winner: record,
@@ -183,25 +191,72 @@ export class TableModel {
     }
   }
 
+  /**
+   * Applies a statement, and returns the number of visible rows that it changes. `found` has all
+   * rows of the table after the statement, as strings.
+   */
+  changed(change: RowChange, nowNanos: bigint, found: ReadonlySet<string>): number {
+    this.#changeExpired(change, nowNanos);
+    if (change.kind === 'update') return this.#update(change.holds, change.update);
+    if (change.kind === 'delete') return this.#delete(change.holds, nowNanos);
+    return this.#undelete(change.holds, nowNanos, found);
+  }
+
+  /**
+   * Applies a statement that got no response and has changed no visible row. It may or may not have
+   * changed expired rows, so both outcomes are accepted from now on.
+   */
+  perhapsChanged(change: RowChange, nowNanos: bigint): void {
+    const before = [...this.#gone];
+    this.#changeExpired(change, nowNanos);
+    for (const [key, records] of before) this.#addGone(key, records);
+  }
+
+  #changeExpired(change: RowChange, nowNanos: bigint): void {
+    const { holds } = change;
+    if (change.kind === 'undelete') {
+      const kept = this.#kept(nowNanos);
+      // These rows also stay among the deleted ones, because their keys may be in use.
+      for (const { record } of [...this.#deleted.values()].flat())
+        if (record.time < kept && holds(record)) this.#addGone(keyOf(record), [record]);
+      return;
+    }
+    for (const [key, records] of this.#gone) {
+      const selected = records.filter(holds);
+      const others = records.filter((record) => !holds(record));
+      const updated = change.kind === 'update' ? selected.map(change.update) : [];
+      this.#gone.set(key, [...others, ...updated]);
+      if (change.kind !== 'delete') continue;
+      for (const record of selected)
+        this.#addDeleted(key, { record, atNanos: nowNanos, isDoubtful: true });
+    }
+  }
+
+  #addGone(key: string, records: readonly SimRecord[]): void {
+    this.#gone.set(key, [...new Set([...(this.#gone.get(key) ?? []), ...records])]);
+  }
+
+  #addDeleted(key: string, row: DeletedRow): void {
+    this.#deleted.set(key, [row, ...(this.#deleted.get(key) ?? [])]);
+  }
+
   /** Applies a DELETE. A later write with the key of a deleted row creates a new row. */
-  deleted(holds: Holds, nowNanos: bigint): number {
+  #delete(holds: Holds, nowNanos: bigint): number {
     let rows = 0;
     for (const [key, { winner }] of this.#rows) {
       if (!holds(winner)) continue;
       this.#rows.delete(key);
-      const row = { record: winner, atNanos: nowNanos, isDoubtful: false };
-      this.#deleted.set(key, [row, ...(this.#deleted.get(key) ?? [])]);
+      this.#addDeleted(key, { record: winner, atNanos: nowNanos, isDoubtful: false });
       rows++;
     }
     return rows;
   }
 
   /**
-   * Applies an UNDELETE. `found` has all rows of the table as strings. Rows that were deleted long
-   * ago, or were once past the retention period, may or may not be restored. A row whose key is in
-   * use stays restorable.
+   * Applies an UNDELETE. Rows that were deleted long ago, or were once past the retention period,
+   * may or may not be restored. A row whose key is in use stays restorable.
    */
-  undeleted(holds: Holds, nowNanos: bigint, found: ReadonlySet<string>): number {
+  #undelete(holds: Holds, nowNanos: bigint, found: ReadonlySet<string>): number {
     let rows = 0;
     for (const [key, versions] of this.#deleted) {
       if (this.#rows.has(key)) continue;
@@ -222,7 +277,7 @@ export class TableModel {
   }
 
   /** Applies an UPDATE. The rows keep their versions. */
-  updated(holds: Holds, change: (record: SimRecord) => SimRecord): number {
+  #update(holds: Holds, change: (record: SimRecord) => SimRecord): number {
     const rows = [...this.#rows.values()].filter(({ winner }) => holds(winner));
     for (const row of rows) {
       row.winner = change(row.winner);
@@ -245,7 +300,7 @@ export class TableModel {
     for (const [key, { winner }] of this.#rows) {
       if (winner.time >= kept) continue;
       this.#rows.delete(key);
-      this.#gone.set(key, winner);
+      this.#gone.set(key, [winner]);
     }
   }
 
@@ -255,10 +310,9 @@ export class TableModel {
    */
   takeBack(found: ReadonlySet<string>, nowNanos: bigint): void {
     const kept = this.#kept(nowNanos);
-    for (const [key, record] of this.#gone) {
-      if (record.time < kept || !found.has(rowText(rowOf(record)))) continue;
-      this.#gone.delete(key);
-      this.#take(record, undefined);
+    for (const records of this.#gone.values()) {
+      const shown = records.find((each) => each.time >= kept && found.has(rowText(rowOf(each))));
+      if (shown !== undefined) this.#take(shown, undefined);
     }
   }
 
