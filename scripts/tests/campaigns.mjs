@@ -2,7 +2,8 @@
  * The campaigns of a soak. Each has a share of the time, and jobs that it runs in turn. A job has
  * arguments for Vitest, and may have settings and a version of Node for the servers it starts.
  *
- * The jobs are repeated with further seeds, unless the campaign `isFinite`.
+ * The jobs are repeated with further seeds, unless the campaign `isFinite`. `jobs` is given the
+ * campaign's time in seconds, which is negative if earlier campaigns have overrun the whole soak.
  */
 
 const job = (args, settings = {}, node = undefined) => ({ args: args.split(' '), settings, node });
@@ -86,7 +87,7 @@ export const CAMPAIGNS = [
       ['server', 'cluster'].map((kind) =>
         job('test/soak/endurance', {
           TESSERA_ENDURANCE_OF: kind,
-          TESSERA_ENDURANCE_SECONDS: seconds.toFixed(0),
+          TESSERA_ENDURANCE_SECONDS: Math.max(1, seconds).toFixed(0),
         }),
       ),
   },
