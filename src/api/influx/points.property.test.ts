@@ -56,7 +56,7 @@ const line: fc.Arbitrary<Line> = fc.record({
   fields,
 });
 const request = fc.array(line, { minLength: 1, maxLength: 12 });
-/** So many other rows that the lines before and after them are in different batches. */
+/** A full batch of unrelated lines, which puts the lines around it into different batches. */
 const PADDING: Line[] = Array.from({ length: BATCH_RECORDS_MAX }, (_, at) => {
   return { host: `p${at % 50}`, second: Math.floor(at / 50), fields: { d: '1.5' } };
 });

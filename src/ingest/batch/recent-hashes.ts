@@ -3,7 +3,7 @@
  * Asked whether a hash is in a range of positions, it answers either "no" or "maybe".
  *
  * The hashes are in a ring buffer, where each links to the previous one with the same low bits.
- * Positions never wrap around, so one that is more than CAPACITY behind has been overwritten.
+ * Positions only increase. A hash is overwritten once CAPACITY later ones have been added.
  */
 import { BATCH_RECORDS_MAX, BATCHES_IN_FLIGHT_MAX } from '../../base/limits/write.ts';
 
